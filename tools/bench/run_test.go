@@ -50,6 +50,7 @@ func TestLargeFilesInSmall(t *testing.T) {
 	requireServer(t)
 	directory := t.TempDir()
 	built := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(directory, "vector"), "github.com/qdrant-shepherd/shepherd/client/cmd/vector")
+	built.Env = append(os.Environ(), "CGO_ENABLED=0") // as `make` builds it, also where the tests need C
 	text, err := built.CombinedOutput()
 	require.NoError(t, err, string(text))
 
