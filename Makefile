@@ -70,7 +70,7 @@ help: ## Show this list.
 ##@ Use it
 
 .PHONY: up down compose-up compose-down
-up: $(BIN)/kubectl ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (with QDRANT_BIN=/path/to/qdrant real servers); by default kind if Docker runs.
+up: $(BIN)/kubectl ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (with QDRANT_BIN=/path/to/qdrant real servers); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
 	@go run ./tools/up
 
 down: ## Delete everything that `make up` created.
@@ -102,7 +102,7 @@ lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION
 	golangci-lint run ./...
 	cd client && GOWORK=off golangci-lint run --config ../.golangci.yml ./...
 	# Only gofmt here: a linter would type-check all of Kubernetes.
-	test -z "$$(gofmt -l tools/kubernetes)"
+	test -z "$$(gofmt -l tools/kubernetes tools/certmanager)"
 	go run ./tools/vulncheck -db $(VULNDB) -tags e2e,compose,controlplane ./... ./client/...
 	helm lint --strict --quiet --kube-version $(KUBERNETES_VERSION) charts/qdrant
 	helm lint --strict --quiet --kube-version $(KUBERNETES_VERSION) charts/qdrant -f values/values-dev.yaml

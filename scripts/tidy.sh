@@ -16,6 +16,6 @@ if [ $# -eq 0 ]; then
   go mod edit -dropreplace "$client" "$scratch/go.mod"
   cp "$scratch/go.mod" "$scratch/go.sum" .
 fi
-for module in client tools/kubernetes; do
+for module in client tools/kubernetes tools/certmanager; do
   go -C "$module" mod tidy "$@"
 done

@@ -869,13 +869,16 @@ auth:
   # later.
   enforceInternal: false
 
-# -- TLS for REST, gRPC, metrics and peers, with the certificate in an existing Secret.
+# -- TLS for REST, gRPC, metrics and peers.
+# @former: enabled
 tls:
-  # -- Enable TLS.
-  enabled: false
+  # -- strict: every port accepts only TLS. none: no port does. permissive is reserved for a later version. The mode
+  # cannot change while a cluster runs.
+  # @enum: none, strict, permissive
+  mode: none
   # -- Where the certificate comes from. shepherd: from an authority of its own, which shepherd creates and renews.
-  # certManager: from a Certificate that the chart creates for cert-manager. secret: from `existingSecret`. It cannot change
-  # in an existing cluster, except as the page on certificates describes.
+  # certManager: from a Certificate that the chart creates for cert-manager. secret: from `existingSecret`. A change from
+  # or to shepherd needs a stop of all pods.
   # @enum: shepherd, certManager, secret
   issuer: secret
   # -- Name of the Secret with the certificate. The certificate must be valid for
@@ -920,9 +923,12 @@ tls:
   # @min: 1
   reloadSec: 60
   # -- What shepherd does when a certificate was renewed. auto: it replaces the pods one by one. manual: it only says so.
-  # It does neither if the new certificate could not work, or if another authority has signed it.
   # @enum: auto, manual
   restart: auto
+  # -- Time that clients have to read a new authority of cert-manager or of your Secret before a server uses it. At least
+  # 2m, which the kubelet may need to update the files of a pod.
+  # @type: duration
+  clientDelay: 10m
 
 # -- Network policies for the pods. They need a CNI plugin that enforces them.
 networkPolicy:

@@ -43,6 +43,9 @@ type Options struct {
 	Single bool
 	// Env adds settings, such as QDRANT__STORAGE__HNSW_INDEX__M=64.
 	Env []string
+	// TLS is a directory with tls.crt, tls.key and ca.crt, which a server reads at each start. With it, every port speaks
+	// TLS. The certificate must be for 127.0.0.1.
+	TLS string
 }
 
 // Cluster is a set of servers that form a cluster.
@@ -121,7 +124,7 @@ func (c *Cluster) start(ctx context.Context, directory string, n int) error {
 		}
 		s.http, s.grpc, s.p2p = ports[0], ports[1], ports[2]
 		if i > 0 {
-			s.join = c.Servers[0].p2pURI()
+			s.join = c.Servers[0].URI()
 		}
 		c.Servers = append(c.Servers, s)
 		if err := s.Start(ctx); err != nil {
@@ -174,7 +177,14 @@ func (c *Cluster) AwaitActive(ctx context.Context, collection string, replicas i
 }
 
 // URL returns the address of the server's REST API.
-func (s *Server) URL() string { return fmt.Sprintf("http://127.0.0.1:%d", s.http) }
+func (s *Server) URL() string { return s.url(s.http) }
+
+func (s *Server) url(port int) string {
+	if s.options.TLS != "" {
+		return fmt.Sprintf("https://127.0.0.1:%d", port)
+	}
+	return fmt.Sprintf("http://127.0.0.1:%d", port)
+}
 
 // GRPC returns the address of the server's gRPC API.
 func (s *Server) GRPC() string { return fmt.Sprintf("127.0.0.1:%d", s.grpc) }
@@ -191,7 +201,8 @@ func (s *Server) Storage() string { return storage(s.Directory) }
 // LogTail returns the last lines of the server's log, or why it can't be read.
 func (s *Server) LogTail(lines int) string { return logTail(s.Directory, lines) }
 
-func (s *Server) p2pURI() string { return fmt.Sprintf("http://127.0.0.1:%d", s.p2p) }
+// URI returns the address by which peers know the server.
+func (s *Server) URI() string { return s.url(s.p2p) }
 
 // Start runs the server on its directory, and returns when it answers. The REST port opens after all collections are
 // loaded and the peer has joined.
@@ -233,7 +244,7 @@ func (s *Server) arguments() []string {
 	if s.options.Single {
 		return nil
 	}
-	arguments := []string{"--uri", s.p2pURI()}
+	arguments := []string{"--uri", s.URI()}
 	if s.join != "" {
 		arguments = append(arguments, "--bootstrap", s.join)
 	}
@@ -244,6 +255,10 @@ func (s *Server) environment() []string {
 	env := Environment(s.Directory, s.http, s.grpc)
 	if !s.options.Single {
 		env = append(env, "QDRANT__CLUSTER__ENABLED=true", "QDRANT__CLUSTER__P2P__PORT="+strconv.Itoa(s.p2p))
+	}
+	if directory := s.options.TLS; directory != "" {
+		env = append(env, "QDRANT__SERVICE__ENABLE_TLS=true", "QDRANT__CLUSTER__P2P__ENABLE_TLS=true", "QDRANT__TLS__CERT="+filepath.Join(directory, "tls.crt"),
+			"QDRANT__TLS__KEY="+filepath.Join(directory, "tls.key"), "QDRANT__TLS__CA_CERT="+filepath.Join(directory, "ca.crt"))
 	}
 	// An empty key would be a key, so it is left out.
 	if s.options.APIKey != "" {

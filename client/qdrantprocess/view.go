@@ -2,6 +2,7 @@ package qdrantprocess
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,6 +13,9 @@ import (
 
 // requestTimeout bounds a request to a server that accepts connections and does not answer.
 const requestTimeout = time.Minute
+
+// local asks the processes of this package on the loopback interface, whichever certificate a test gives them.
+var local = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // see above
 
 // get reads the result of a REST call; result may be nil.
 func (s *Server) get(ctx context.Context, path string, result any) error {
@@ -24,7 +28,7 @@ func (s *Server) get(ctx context.Context, path string, result any) error {
 	if s.options.APIKey != "" {
 		request.Header.Set("api-key", s.options.APIKey)
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := local.Do(request)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func TestEachStepOnACluster(t *testing.T) {
 	data, err := wordvectors.Frequent(5000)
 	require.NoError(t, err)
 	queries := data.Queries.Vectors[:50]
-	client, err := workload.Connect(c.Servers[1].GRPC(), "sesame")
+	client, err := workload.Connect(c.Servers[1].GRPC(), "sesame", nil)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	const words = "words"
@@ -67,7 +67,7 @@ func TestEachStepOnACluster(t *testing.T) {
 	assert.Equal(t, 4*10*20, compared)
 
 	for _, server := range c.Servers {
-		peer, err := workload.Connect(server.GRPC(), "sesame")
+		peer, err := workload.Connect(server.GRPC(), "sesame", nil)
 		require.NoError(t, err)
 		require.NoError(t, workload.RequireWords(ctx, peer, words, data.Base))
 		require.NoError(t, peer.Close())
@@ -115,7 +115,7 @@ func TestEachStepOnACluster(t *testing.T) {
 		assert.Less(t, recall.Value, 0.9)
 	})
 	t.Run("a wrong key is refused", func(t *testing.T) {
-		stranger, err := workload.Connect(c.Servers[0].GRPC(), "wrong")
+		stranger, err := workload.Connect(c.Servers[0].GRPC(), "wrong", nil)
 		require.NoError(t, err)
 		defer func() { _ = stranger.Close() }()
 		_, err = workload.Load(ctx, stranger, words, data.Base)

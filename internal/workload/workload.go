@@ -9,6 +9,7 @@ package workload
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -39,7 +40,7 @@ const (
 )
 
 // Connect returns a client for the gRPC address target, host:port.
-func Connect(target, apiKey string) (*qdrant.Client, error) {
+func Connect(target, apiKey string, encrypted *tls.Config) (*qdrant.Client, error) {
 	host, portText, err := net.SplitHostPort(target)
 	if err != nil {
 		return nil, fmt.Errorf("reading target %q: %w", target, err)
@@ -48,7 +49,7 @@ func Connect(target, apiKey string) (*qdrant.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the port of target %q: %w", target, err)
 	}
-	config := &qdrant.Config{Host: host, Port: port, SkipCompatibilityCheck: true}
+	config := &qdrant.Config{Host: host, Port: port, SkipCompatibilityCheck: true, UseTLS: encrypted != nil, TLSConfig: encrypted}
 	if apiKey != "" {
 		// Send the key as a header: APIKey logs a warning for each connection without TLS.
 		config.Headers = map[string]string{"api-key": apiKey}

@@ -51,6 +51,7 @@ var shepherdFaults = map[string]fault{
 	"a-peer-without-a-pod":     {happen: peerWithoutPod},
 	"an-only-copy-leaves":      {happen: onlyCopyLeaves},
 	"an-old-certificate":       {happen: oldCertificate},
+	"an-unfit-certificate":     {happen: unfitCertificate},
 	"a-proxy-without-servers":  {alerts: `{QdrantProxyCertificateExpires: {threshold: 7200}}`, happen: proxyWithoutServers},
 	"a-stop-that-must-wait":    {alerts: `{ShepherdStopHeld: {threshold: 3}}`, happen: stopMustWait},
 }
@@ -315,6 +316,26 @@ func oldCertificate(t *testing.T, r *release) {
 		certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, directory)
 	}, "ShepherdCertificateOutdated")
 	r.fires(t, func() { serve(issue(time.Hour)) }, "ShepherdCertificateExpires")
+}
+
+// unfitCertificate has an issuer that renews the certificate for another name.
+func unfitCertificate(t *testing.T, r *release) {
+	m := &managed{Release: shepherdtest.New(t, 1, qdranttest.Options{})}
+	authority := certificatetest.NewAuthority(t)
+	named := func(name string) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: shepherdtest.Namespace, Name: name}
+	}
+	source := &corev1.Secret{ObjectMeta: named("source"), Data: authority.Issue(t, x509.Certificate{DNSNames: []string{"*." + shepherdtest.Domain}}).Files()}
+	require.NoError(t, m.API.Tracker().Add(source))
+	require.NoError(t, m.API.Tracker().Add(&corev1.Secret{ObjectMeta: named("live"), Data: source.Data}))
+	require.NoError(t, m.API.Tracker().Add(&corev1.ConfigMap{ObjectMeta: named("trust")}))
+	m.Env["SHEPHERD_ISSUER_SECRET"], m.Env["SHEPHERD_TLS_SECRET"], m.Env["SHEPHERD_TRUST_CONFIGMAP"] = "source", "live", "trust"
+	r.tend(t, m, m.Dial)
+	r.fires(t, func() {
+		source.Data = authority.Issue(t, x509.Certificate{DNSNames: []string{"example.org"}}).Files()
+		_, err := m.API.CoreV1().Secrets(shepherdtest.Namespace).Update(t.Context(), source, metav1.UpdateOptions{})
+		require.NoError(t, err)
+	}, "ShepherdCertificatePending")
 }
 
 // proxyWithoutServers has a proxy that refuses requests, then finds no server, and then ends. Its certificate expires soon.

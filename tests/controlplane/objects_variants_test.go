@@ -98,7 +98,7 @@ runtimeClassName: "2"
 schedulerName: "3"
 serviceAccount: {name: "4", annotations: {a: "0755"}}
 auth: {existingSecret: "5", keys: {apiKey: "6", readOnlyApiKey: "7", altApiKey: "8"}, revision: "0o17"}
-tls: {enabled: true, existingSecret: "0755", certKey: "0x1F", keyKey: "017", caKey: "1_000"}
+tls: {mode: strict, existingSecret: "0755", certKey: "0x1F", keyKey: "017", caKey: "1_000"}
 shepherd: {enabled: true, image: {repository: example.org/shepherd, tag: "0755"}}
 guard: {enabled: true}
 ingress: {enabled: true, className: "9", hosts: [{host: example.org}]}

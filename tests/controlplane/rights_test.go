@@ -102,7 +102,19 @@ func needsOfTendWithZones(d *deployment) []need {
 // needsOfTendWithAuthority adds what tls.issuer=shepherd does.
 func needsOfTendWithAuthority(d *deployment) []need {
 	names := []string{d.fullname() + "-authority", d.fullname() + "-tls"}
-	return append(needsOfTend(d), need{verb: "get", resource: "secrets", names: names, by: "authority.Keeper"}, need{verb: "update", resource: "secrets", names: names, by: "authority.Keeper"})
+	return append(needsOfTendWithTLS(d), need{verb: "get", resource: "secrets", names: names, by: "authority.Keeper"}, need{verb: "update", resource: "secrets", names: names, by: "authority.Keeper"})
+}
+
+// needsOfTendWithTLS adds what every issuer needs.
+func needsOfTendWithTLS(d *deployment) []need {
+	names, by := []string{d.fullname() + "-trust"}, "kube.Client.UpdateConfigMap"
+	return append(needsOfTend(d), need{verb: "get", resource: "configmaps", names: names, by: by}, need{verb: "update", resource: "configmaps", names: names, by: by})
+}
+
+// needsOfTendWithIssuer adds what another issuer than shepherd needs.
+func needsOfTendWithIssuer(d *deployment) []need {
+	live, by := d.fullname()+"-tls-live", "kube.Client.UpdateSecret"
+	return append(needsOfTendWithTLS(d), need{verb: "get", resource: "secrets", names: []string{"certificate", live}, by: by}, need{verb: "update", resource: "secrets", names: []string{live}, by: by})
 }
 
 // needsOfKeys are those of the hook job that creates the API keys.
@@ -225,14 +237,25 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 	"kube.Recorder.Event": tellTwice,
 	"authority.Keeper": func(ctx context.Context, c caller) error {
 		keeper := authority.Keeper{
-			API: suite, Namespace: c.deployment.namespace, Authority: c.deployment.fullname() + "-authority", Servers: c.deployment.fullname() + "-tls",
-			Cluster: "q", Settings: authority.Settings{Names: []string{"q"}, Lifetime: time.Hour}, Release: c, ReplicasLimit: 1, Log: slog.New(slog.DiscardHandler),
+			Kubernetes: shepherdkube.New(suite, c.Names()), Authority: c.deployment.fullname() + "-authority", Servers: c.deployment.fullname() + "-tls",
+			Cluster: "q", Settings: authority.Settings{Names: []string{"q"}, Lifetime: time.Hour}, Log: slog.New(slog.DiscardHandler),
 		}
 		if _, err := keeper.Create(ctx); err != nil { // for nothing runs in the pod of the hook
 			return err
 		}
-		keeper.API = c.api
+		keeper.Kubernetes = c
 		return keeper.Rotate(ctx, authority.Rotation{Authority: true})
+	},
+	"kube.Client.UpdateConfigMap": func(ctx context.Context, c caller) error {
+		return c.UpdateConfigMap(ctx, c.deployment.fullname()+"-trust", func(data map[string]string) { data["ca.crt"] += "." })
+	},
+	"kube.Client.UpdateSecret": func(ctx context.Context, c caller) error {
+		live, err := c.Secret(ctx, c.deployment.fullname()+"-tls-live")
+		if err != nil {
+			return err
+		}
+		_, err = c.Secret(ctx, "certificate")
+		return errors.Join(err, c.UpdateSecret(ctx, live, nil))
 	},
 	"keys.Ensure": func(ctx context.Context, c caller) error {
 		_, err := apikeys.Ensure(ctx, c.api, c.deployment.namespace, c.deployment.fullname()+"-keys", []string{"api-key"}, func() string { return "random" })
@@ -271,7 +294,8 @@ func TestRights(t *testing.T) {
 		"values_dev":  {scenario(t, "values-dev.yaml"), 1, nothing, nil},
 		// Its pods have the role of values-prod's.
 		"values_dev_with_node_zones": {scenario(t, "values-dev.yaml", shepherdWithZones), 1, nil, needsOfTendWithZones},
-		"values_dev_with_authority":  {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {enabled: true, issuer: shepherd}}`), 1, nil, needsOfTendWithAuthority},
+		"values_dev_with_authority":  {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, issuer: shepherd}}`), 1, nil, needsOfTendWithAuthority},
+		"values_dev_with_issuer":     {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, existingSecret: certificate}}`), 1, nil, needsOfTendWithIssuer},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -71,13 +71,13 @@ func TestAnUpgradeThatWouldLoseDataIsRefused(t *testing.T) {
 	d := s.start(t)
 	before := d.listObjects(t)
 	for values, message := range map[string]string{
-		"tls: {enabled: true, existingSecret: certificate}":                                                                   "set tls.p2p=false",
+		"tls: {mode: strict, existingSecret: certificate}":                                                                    "set tls.p2p=false",
 		"{shepherd: {enabled: false}, guard: {enabled: false}, autoscaling: {enabled: true, minReplicas: 1, maxReplicas: 2}}": "autoscaling.maxReplicas: 3 pods run",
 	} {
 		assert.ErrorContains(t, d.upgrade(t, s.with(t, values)), message)
 	}
 	assert.Empty(t, changes(before, d.listObjects(t)))
-	require.NoError(t, d.upgrade(t, s.with(t, "tls: {enabled: true, existingSecret: certificate, p2p: false}")))
+	require.NoError(t, d.upgrade(t, s.with(t, "{shepherd: {enabled: false}, guard: {enabled: false}, tls: {mode: strict, existingSecret: certificate, p2p: false}}")))
 }
 
 // TestAServerThatCannotFollowIsRefused: the chart sees which server runs, and an upgrade that would skip a minor version changes nothing.

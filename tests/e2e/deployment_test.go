@@ -50,7 +50,7 @@ type deployment struct {
 	shepherd bool
 	// grpc are addresses of this machine's that lead to any ready pod.
 	grpc []string
-	// tls is how to talk to the servers; nil without tls.enabled.
+	// tls is how to talk to the servers; nil without tls.mode.
 	tls *tls.Config
 }
 
@@ -383,7 +383,7 @@ const loseVariable = "E2E_LOSE_WRITE"
 
 // requireNothingLost ends a disruption of a release of size peers: all replicas are back, no acknowledged write is lost, and no more
 // requests failed after their retries than are tolerated, which is none unless a test says so.
-func (x *disruption) requireNothingLost(t *testing.T, size int) {
+func (x *disruption) requireNothingLost(t *testing.T, size int) ledger.Report {
 	t.Helper()
 	x.requireWrites(t, "after")
 	x.awaitWhole(t, size)
@@ -391,4 +391,5 @@ func (x *disruption) requireNothingLost(t *testing.T, size int) {
 	require.NoError(t, verdict.Report.Within(ledger.Budget{Failed: x.tolerated}), verdict.Report.ErrorSample())
 	t.Logf("LEDGER %s: %s", t.Name(), verdict.Report)
 	dropCollection(t, x.d.connect(t, x.d.keys["api-key"]), x.collection)
+	return verdict.Report
 }

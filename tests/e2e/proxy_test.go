@@ -60,6 +60,10 @@ func TestProxy(t *testing.T) {
 	const values = "{proxy: {enabled: true, only: true}, audit: {trustForwardedHeaders: true}}"
 	p, grpc := d.exposeProxy(t)
 	d.installThree(t, values)
+	for _, port := range tlsPorts {
+		_, err := d.greetPod(t, port, nil)
+		require.NoError(t, err, "the control of TestTLS: without TLS, port %d answers a plain request", port)
+	}
 	d.grpc = grpc
 	p.awaitProxy(t, 2)
 

@@ -67,10 +67,14 @@ suites:
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
-    tests: [TestProxy, TestTLS, TestOwnAuthority]
+    tests: [TestProxy, TestTLS, TestManualRestart]
     uses:
       - "q-shepherd: get secrets"
       - "q-shepherd: update secrets"
+  - name: authorities
+    subject: a new certificate authority, of shepherd and of cert-manager
+    tests: [TestOwnAuthority, TestCertManager]
+    uses: []
   - name: soak
     subject: random disruptions, one after the other, for as long as you like
     onRequest: true

@@ -11,19 +11,18 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 
-	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -36,107 +35,126 @@ func TestTLS(t *testing.T) {
 	requireImages(t, c, images.Shepherd, images.Nginx)
 	d := prepare(t, c)
 	d.shepherd = true
-	service := "q-qdrant." + d.namespace + ".svc.cluster.local"
 	authority := certificatetest.NewAuthority(t)
-	template := x509.Certificate{DNSNames: []string{"*.q-qdrant-headless." + d.namespace + ".svc.cluster.local", service}}
-	certificate := authority.Issue(t, template)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "certificate", Namespace: d.namespace}, Data: certificate.Files()}
-	_, err := c.CoreV1().Secrets(d.namespace).Create(t.Context(), secret, metav1.CreateOptions{})
-	require.NoError(t, err)
-	const values = "{tls: {enabled: true, existingSecret: certificate}, proxy: {enabled: true}}"
-	healthy := func() {
-		d.WaitReady(t, 3)
-		d.awaitGuardOpen(t)
-		out, errors, err := d.command(t.Context(), "check", "--replicas", "3")
-		require.NoError(t, err, out+errors)
-	}
+	d.issue(t, authority, 12*time.Hour)
+	const values = "{tls: {mode: strict, existingSecret: certificate}, proxy: {enabled: true}}"
 	p, _ := d.exposeProxy(t)
 	step(t, "install", func() {
 		d.Install(t, release.Chart, d.values(t, values))
-		healthy()
+		d.WaitReady(t, 3)
+		d.followTrust(t)
 	})
 	step(t, "helm test", func() { t.Log(d.Test(t)) })
-
-	config := &tls.Config{RootCAs: certificate.Pool(t), ServerName: service, MinVersion: tls.VersionTLS12}
-	pod := d.Pods(t)[0].Name
-	for _, port := range []int{6333, 6334, 6335, 6336} {
-		address, stop, err := c.Forward(t.Context(), d.namespace, pod, port)
-		require.NoError(t, err)
-		defer stop()
-		_, err = greet(t.Context(), address, nil)
-		assert.Error(t, err, "port %d speaks without TLS", port)
-		served, err := greet(t.Context(), address, config)
-		if port != 6335 {
-			require.NoError(t, err, "port %d", port)
-			assert.Equal(t, certificate.Pair(t).Certificate[0], served, "the certificate of port %d", port)
-			continue
-		}
-		require.ErrorContains(t, err, "certificate required", "a caller of peers has no certificate")
-		peer := config.Clone()
-		peer.Certificates = []tls.Certificate{certificate.Pair(t)}
-		_, err = greet(t.Context(), address, peer)
-		require.NoError(t, err, "a caller of peers has a certificate")
-	}
-
-	db, err := vector.Connect(t.Context(), vector.Config{Target: d.grpc[0], APIKey: d.keys["api-key"], TLS: config})
-	require.NoError(t, err)
-	defer func() { assert.NoError(t, db.Close()) }()
-	_, err = db.Collections(t.Context())
-	require.NoError(t, err)
+	d.requireOnlyTLS(t)
 	p.awaitProxy(t, 2)
 	assert.Equal(t, http.StatusOK, p.call(t, http.MethodGet, "/collections", nil).StatusCode, "nginx trusts the servers")
 
+	var plain, renewal ledger.Report
+	step(t, "a plain rolling restart", func() {
+		x := d.beginLedger(t, 2)
+		d.Upgrade(t, release.Chart, d.values(t, values, "auth: {revision: again}"))
+		plain = x.requireNothingLost(t, 3)
+	})
 	// shepherd replaces the pods one by one, because gRPC and peers read the certificate only when a server starts.
 	step(t, "a renewed certificate", func() {
-		before := uids(d.Pods(t))
-		secret.Data = authority.Issue(t, template).Files()
-		_, err := c.CoreV1().Secrets(d.namespace).Update(t.Context(), secret, metav1.UpdateOptions{})
-		require.NoError(t, err)
-		failed := 0
-		require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, "new pods", func(ctx context.Context) error {
-			if _, err := db.Collections(ctx); err != nil {
-				failed++
-				t.Logf("a request failed: %v", err)
-			}
-			pods, err := c.Pods(ctx, d.namespace, d.Selector())
-			if err != nil {
-				return err
-			}
-			for _, pod := range pods {
-				if before[pod.Name] == pod.UID {
-					return errors.New(pod.Name + " is the old one")
-				}
-			}
-			return nil
-		}))
-		assert.Zero(t, failed, "requests that failed after their retries")
-		healthy()
-		require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, "all servers use the new certificate", func(ctx context.Context) error {
-			out, _, err := d.command(ctx, "certificates")
-			if err == nil && (strings.Contains(out, "not in use") || strings.Count(out, "q-qdrant-") != 9) {
-				err = errors.New(out)
-			}
-			return err
-		}))
+		x, seen := d.beginLedger(t, 2), d.notePods(t)
+		renewed := d.issue(t, authority, 12*time.Hour).Pair(t)
+		require.NoError(t, k8s.Poll(t.Context(), 2*timeouts.Rollout, "all servers use the new certificate", func(ctx context.Context) error { return seen.settled(ctx, 1) }))
+		renewal = x.requireNothingLost(t, 3)
+		peer := d.tls.Clone()
+		peer.Certificates = []tls.Certificate{renewed}
+		for _, port := range tlsPorts {
+			served, err := d.greetPod(t, port, peer)
+			require.NoError(t, err, "port %d", port)
+			assert.Equal(t, renewed.Certificate[0], served, "the certificate of port %d", port)
+		}
 	})
+	// The longest gap of both is an election, which takes 2 to 4 seconds at random, and may need a second round.
+	assert.LessOrEqual(t, renewal.Writes.LongestGap, plain.Writes.LongestGap+6*time.Second)
 }
 
-// greet connects, with TLS if there is a configuration, and sends a request that no port understands. It returns the certificate of
-// the port, and an error if the port closes the connection because it wants TLS, or a certificate.
+// TestManualRestart is the control of TestTLS: Given tls.restart=manual; When the certificate is renewed and nobody restarts the server; Then
+// gRPC goes on with the old one beyond its end, and the metric of the alert says so.
+func TestManualRestart(t *testing.T) {
+	t.Parallel()
+	c := requireCluster(t)
+	requireImages(t, c, images.Shepherd)
+	d := prepare(t, c)
+	d.shepherd = true
+	authority := certificatetest.NewAuthority(t)
+	const life = 6 * time.Minute
+	d.issue(t, authority, life)
+	d.Install(t, release.Chart, d.values(t, "{replicas: 1, collection: {replicationFactor: 1}, tls: {mode: strict, existingSecret: certificate, restart: manual}}"))
+	d.WaitReady(t, 1)
+	config := &tls.Config{RootCAs: d.issue(t, authority, time.Hour).Pool(t), ServerName: (&trust{d: d}).name(), MinVersion: tls.VersionTLS12}
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		_, err := d.greetPod(t, 6334, config)
+		require.ErrorContains(c, err, "certificate has expired")
+		_, err = d.greetPod(t, 6333, config)
+		require.NoError(c, err)
+		outdated, err := d.metric(t.Context(), "q-qdrant-0", "shepherd_certificate_outdated")
+		require.NoError(c, err)
+		assert.EqualValues(c, 2, outdated, "gRPC and peers")
+	}, life+timeouts.Rollout, 10*time.Second)
+}
+
+// issue writes a certificate for the servers into the Secret `certificate`.
+func (d *deployment) issue(t *testing.T, authority *certificatetest.Authority, life time.Duration) certificatetest.Certificate {
+	t.Helper()
+	names := []string{"*.q-qdrant-headless." + d.namespace + ".svc.cluster.local", (&trust{d: d}).name()}
+	certificate := authority.Issue(t, x509.Certificate{DNSNames: names, NotAfter: time.Now().Add(life)})
+	secret := applycorev1.Secret("certificate", d.namespace).WithData(certificate.Files())
+	_, err := d.cluster.CoreV1().Secrets(d.namespace).Apply(t.Context(), secret, metav1.ApplyOptions{FieldManager: "e2e"})
+	require.NoError(t, err)
+	return certificate
+}
+
+// tlsPorts are all ports of a server.
+var tlsPorts = []int{6333, 6334, 6335, 6336}
+
+// requireOnlyTLS checks that no port answers without TLS, and that peers want a certificate. TestProxy has the control.
+func (d *deployment) requireOnlyTLS(t *testing.T) {
+	t.Helper()
+	for _, port := range tlsPorts {
+		_, err := d.greetPod(t, port, nil)
+		require.Error(t, err, "port %d speaks without TLS", port)
+		if _, err = d.greetPod(t, port, d.tls); port == 6335 {
+			require.ErrorContains(t, err, "certificate required", "a caller of peers has no certificate")
+		} else {
+			require.NoError(t, err, "port %d", port)
+		}
+	}
+}
+
+// greetPod greets a port of the first pod. Without TLS, it sends a request in the version of HTTP that the port speaks.
+func (d *deployment) greetPod(t *testing.T, port int, config *tls.Config) ([]byte, error) {
+	t.Helper()
+	address, stop, err := d.cluster.Forward(t.Context(), d.namespace, "q-qdrant-0", port)
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	if config != nil {
+		return greet(t.Context(), address, config)
+	}
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/healthz", nil)
+	if err != nil {
+		return nil, err
+	}
+	var protocols http.Protocols
+	protocols.SetUnencryptedHTTP2(port == 6334 || port == 6335)
+	protocols.SetHTTP1(!protocols.UnencryptedHTTP2())
+	response, err := (&http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{Protocols: &protocols, DisableKeepAlives: true}}).Do(request)
+	if err != nil {
+		return nil, err
+	}
+	return nil, response.Body.Close()
+}
+
+// greet connects with TLS and returns the certificate of the port. It returns an error if the port wants a certificate.
 func greet(ctx context.Context, address string, config *tls.Config) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	if config == nil {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/healthz", nil)
-		if err != nil {
-			return nil, err
-		}
-		response, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return nil, err
-		}
-		return nil, response.Body.Close()
-	}
 	connection, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err

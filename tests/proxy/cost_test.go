@@ -1,14 +1,9 @@
 package proxy
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,14 +12,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
-	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // word is a document with payload, as most have.
@@ -129,30 +121,9 @@ func open(b *testing.B, target string, encrypted *tls.Config) *vector.Collection
 // serveTLS runs a server whose ports all speak TLS, and returns its gRPC address.
 func serveTLS(b *testing.B) (address string, client *tls.Config) {
 	b.Helper()
-	ports, err := qdrantprocess.FreePorts(b.Context(), 2)
-	require.NoError(b, err)
 	directory := b.TempDir()
 	certificate := certificatetest.NewAuthority(b).Issue(b, x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
 	certificate.Write(b, directory)
-	binary, err := filepath.Abs(os.Getenv("QDRANT_BIN"))
-	require.NoError(b, err)
-	command := exec.CommandContext(context.WithoutCancel(b.Context()), binary)
-	command.Dir = directory
-	command.Env = []string{
-		"QDRANT__SERVICE__HOST=127.0.0.1", fmt.Sprintf("QDRANT__SERVICE__HTTP_PORT=%d", ports[0]), fmt.Sprintf("QDRANT__SERVICE__GRPC_PORT=%d", ports[1]),
-		"QDRANT__SERVICE__API_KEY=" + key, "QDRANT__SERVICE__ENABLE_TLS=true", "QDRANT__TELEMETRY_DISABLED=true",
-		"QDRANT__TLS__CERT=tls.crt", "QDRANT__TLS__KEY=tls.key", "QDRANT__TLS__CA_CERT=ca.crt",
-	}
-	process, err := childprocess.Start(command, childprocess.Files{Log: filepath.Join(directory, "log")})
-	require.NoError(b, err)
-	b.Cleanup(func() { require.NoError(b, process.Stop(timeouts.Patience)) })
-	address, client = fmt.Sprintf("127.0.0.1:%d", ports[1]), &tls.Config{RootCAs: certificate.Pool(b), MinVersion: tls.VersionTLS12}
-	require.NoError(b, wait.Until(b.Context(), "the server with TLS", wait.Options{}, func(ctx context.Context) error {
-		connection, err := (&tls.Dialer{Config: client}).DialContext(ctx, "tcp", address)
-		if err != nil {
-			return err
-		}
-		return connection.Close()
-	}))
-	return address, client
+	server := qdrantprocess.Start(b, 1, qdrantprocess.Options{Single: true, APIKey: key, TLS: directory}).Servers[0]
+	return server.GRPC(), &tls.Config{RootCAs: certificate.Pool(b), MinVersion: tls.VersionTLS12}
 }

@@ -277,9 +277,11 @@ func TestARenewedCertificate(t *testing.T) {
 			requireHeaders(t, response, secured)
 		}
 	}
-	old := &tls.Dialer{Config: &tls.Config{MaxVersion: tls.VersionTLS11, InsecureSkipVerify: true}} //nolint:gosec // it must fail
-	_, err := old.DialContext(t.Context(), "tcp", n.http)
-	require.Error(t, err)
+	certificate := certificatetest.NewAuthority(t).Issue(t, x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
+	certificate.Write(t, n.directory)
+	for _, address := range []string{n.http, n.grpc} {
+		assert.ElementsMatch(t, certificatetest.Modern, certificate.Accepted(t, address))
+	}
 }
 
 // TestConnectionsOfTheKubelet: the port for probes answers without a server.

@@ -163,10 +163,10 @@ func TestHelmTestPod(t *testing.T) {
 			assert.Equal(t, "3", value(t, check, "SHEPHERD_REPLICAS"))
 			assert.Equal(t, map[string]string{"/qdrant/keys": "shepherd-keys"}, paths(check), "it asks the servers and not Kubernetes, so it needs no token")
 		}},
-		"which speaks TLS": {values: withShepherd + `tls: {enabled: true, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
+		"which speaks TLS": {values: withShepherd + `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, "/qdrant/tls/ca.crt", value(t, o.Pod(t, "q-qdrant-test").Spec.Containers[0], "SHEPHERD_CA_FILE"))
 		}},
-		"it is not there with TLS, which bash does not speak": {values: `tls: {enabled: true, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
+		"it is not there with TLS, which bash does not speak": {values: `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			assert.False(t, o.Has("Pod", "q-qdrant-test"))
 		}},
 	})

@@ -45,14 +45,14 @@ func TestServiceMonitor(t *testing.T) {
 		"each pod once, ready or not": {values: `metrics: {serviceMonitor: {enabled: true}}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, "cluster-discovery", o.ServiceMonitor(t, chart.Fullname).Spec.Selector.MatchLabels["app.kubernetes.io/component"])
 		}},
-		"with TLS": {values: `{tls: {enabled: true, existingSecret: certificate, caKey: authority.pem}, metrics: {serviceMonitor: {enabled: true}}}`, want: func(t *testing.T, o chart.Objects) {
+		"with TLS": {values: `{tls: {mode: strict, existingSecret: certificate, caKey: authority.pem}, metrics: {serviceMonitor: {enabled: true}}}`, want: func(t *testing.T, o chart.Objects) {
 			e := endpoint(t, o)
 			assert.EqualValues(t, "https", ptr.Deref(e.Scheme, ""))
 			require.NotNil(t, e.TLSConfig)
 			assert.Equal(t, &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "certificate"}, Key: "authority.pem"}, e.TLSConfig.CA.Secret)
 			assert.Equal(t, ptr.To("q-qdrant-0.q-qdrant-headless.qdrant-test.svc.cluster.local"), e.TLSConfig.ServerName)
 		}},
-		"with a TLS config of one's own": {values: `{tls: {enabled: true, existingSecret: c}, metrics: {serviceMonitor: {enabled: true, tlsConfig: {insecureSkipVerify: true}}}}`, want: func(t *testing.T, o chart.Objects) {
+		"with a TLS config of one's own": {values: `{tls: {mode: strict, existingSecret: c}, metrics: {serviceMonitor: {enabled: true, tlsConfig: {insecureSkipVerify: true}}}}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, ptr.To(true), endpoint(t, o).TLSConfig.InsecureSkipVerify)
 			assert.Nil(t, endpoint(t, o).TLSConfig.ServerName)
 		}},
@@ -270,7 +270,7 @@ func TestServiceMonitorOfShepherd(t *testing.T) {
 			assert.Equal(t, monitoringv1.RelabelConfig{TargetLabel: "job", Replacement: ptr.To("q-shepherd")}, endpoints[0].RelabelConfigs[0])
 			assert.Equal(t, "metrics", endpoint(t, o).Port, "the servers' own monitor is as before")
 		}},
-		"it speaks no TLS": {values: withShepherd + "tls: {enabled: true, existingSecret: s}\nmetrics: {serviceMonitor: {enabled: true, perCollection: true}}", want: func(t *testing.T, o chart.Objects) {
+		"it speaks no TLS": {values: withShepherd + "tls: {mode: strict, existingSecret: s}\nmetrics: {serviceMonitor: {enabled: true, perCollection: true}}", want: func(t *testing.T, o chart.Objects) {
 			e := o.ServiceMonitor(t, "q-shepherd").Spec.Endpoints[0]
 			assert.Nil(t, e.TLSConfig)
 			assert.NotEqual(t, "https", string(ptr.Deref(e.Scheme, "")))

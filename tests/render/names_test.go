@@ -93,7 +93,7 @@ zoneSpread: {topologyKey: "24"}
 	assert.Equal(t, "5678", o.StatefulSet(t, "on").Spec.Selector.MatchLabels["app.kubernetes.io/instance"])
 	assert.Equal(t, "1234", o.StatefulSet(t, "on").Namespace)
 	// A Pod with TLS on is not rendered; the other half of the names is seen with it.
-	withTLS := chart.Render(t, values+"tls: {enabled: true, existingSecret: \"25\", certKey: \"26\", keyKey: \"27\", caKey: \"28\"}\n", chart.Into("1234"), chart.Named("5678"))
+	withTLS := chart.Render(t, values+"tls: {mode: strict, existingSecret: \"25\", certKey: \"26\", keyKey: \"27\", caKey: \"28\"}\n", chart.Into("1234"), chart.Named("5678"))
 	require.NotEmpty(t, withTLS.All)
 }
 

@@ -33,7 +33,7 @@ func TestNotes(t *testing.T) {
 		"how to read the key": {values: `auth: {existingSecret: my-keys, keys: {apiKey: main}}`,
 			want: []string{`get secret my-keys -o go-template='{{index .data "main" | base64decode}}'`}, not: []string{"- API key: "}},
 		"a load balancer": {values: `{auth: {existingSecret: s}, loadBalancer: {enabled: true, sourceRanges: [192.0.2.0/24]}}`, want: []string{"get service q-qdrant-lb"}},
-		"TLS":             {values: `tls: {enabled: true, existingSecret: s}`, want: []string{"https://localhost:6333/dashboard"}, not: []string{"- TLS: "}},
+		"TLS":             {values: `tls: {mode: strict, existingSecret: s}`, want: []string{"https://localhost:6333/dashboard"}, not: []string{"- TLS: "}},
 		"no dashboard":    {values: `server: {dashboard: false}`, not: []string{"/dashboard"}},
 		"autoscaled":      {values: `autoscaling: {enabled: true, minReplicas: 3, maxReplicas: 12}`, want: []string{"3 to 12 peers (autoscaled)"}},
 		"what is off by default": {
@@ -55,8 +55,8 @@ func TestNotes(t *testing.T) {
 			not:  []string{"- shepherd: "}},
 		"shepherd and guard":       {values: withShepherd + `guard: {enabled: true}`, not: []string{"- shepherd: ", "- guard: "}},
 		"no cluster to look after": {values: `{replicas: 1, cluster: {enabled: false}}`, not: []string{"- shepherd: "}},
-		"no test with TLS":         {values: `tls: {enabled: true, existingSecret: s}`, want: []string{"(not available with TLS"}},
-		"shepherd speaks it":       {values: withShepherd + `tls: {enabled: true, existingSecret: s}`, want: []string{"helm test q -n qdrant-test\n"}, not: []string{"not available with TLS"}},
+		"no test with TLS":         {values: `tls: {mode: strict, existingSecret: s}`, want: []string{"(not available with TLS"}},
+		"shepherd speaks it":       {values: withShepherd + `tls: {mode: strict, existingSecret: s}`, want: []string{"helm test q -n qdrant-test\n"}, not: []string{"not available with TLS"}},
 		"keys that are made": {values: withShepherd + `auth: {generate: true}`,
 			want: []string{`get secret q-qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'`}, not: []string{"- API key: "}},
 		"quotas that the server reads once": {values: `quotas: {enabled: true, maxDiskUsagePercent: 90}`, want: []string{"Quotas: the server reads them from these values only at its first start."}},
@@ -110,7 +110,7 @@ func TestNotesNameValuesThatExist(t *testing.T) {
 
 func TestNotesSayNothingWhenNothingIsOff(t *testing.T) {
 	t.Parallel()
-	o := chart.Render(t, `tls: {enabled: true, existingSecret: s}`, chart.Scenario("values-prod.yaml"))
+	o := chart.Render(t, `tls: {mode: strict, existingSecret: s}`, chart.Scenario("values-prod.yaml"))
 	require.NotEmpty(t, o.Notes)
 	assert.NotContains(t, o.Notes, "Protections that are off")
 }

@@ -53,7 +53,7 @@ func TestOfficialChartsBugsAreNotHere(t *testing.T) {
 			}
 			assert.Contains(t, looked, "q-qdrant-lb")
 		}},
-		"05 metrics are scraped over http from a server with TLS": {values: `{tls: {enabled: true, existingSecret: s}, metrics: {serviceMonitor: {enabled: true}}}`, want: func(t *testing.T, o chart.Objects) {
+		"05 metrics are scraped over http from a server with TLS": {values: `{tls: {mode: strict, existingSecret: s}, metrics: {serviceMonitor: {enabled: true}}}`, want: func(t *testing.T, o chart.Objects) {
 			assert.EqualValues(t, "https", ptr.Deref(endpoint(t, o).Scheme, ""))
 		}},
 		"06 helm test sends the text of a value as key": {values: `auth: {existingSecret: mine, keys: {apiKey: main}}`, want: func(t *testing.T, o chart.Objects) {
@@ -113,7 +113,7 @@ func TestOfficialChartsFixedBugsAreNotHere(t *testing.T) {
 			assert.True(t, strings.HasPrefix(variable.Value, "/qdrant/init/"))
 			assert.NotNil(t, volume(t, o, "qdrant-init").EmptyDir)
 		}},
-		"79 probes of a server with TLS ask over http": {values: `tls: {enabled: true, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
+		"79 probes of a server with TLS ask over http": {values: `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, corev1.URISchemeHTTPS, o.Server(t).ReadinessProbe.HTTPGet.Scheme)
 		}},
 		"114 readiness asks a path that is not about readiness": {want: func(t *testing.T, o chart.Objects) {
@@ -132,7 +132,7 @@ func TestOfficialChartsFixedBugsAreNotHere(t *testing.T) {
 			// That it selects one Service is an invariant of every render.
 			endpoint(t, o)
 		}},
-		"314 peers do not speak TLS": {values: `tls: {enabled: true, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
+		"314 peers do not speak TLS": {values: `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			tls, _ := chart.At(o.Config(t), "cluster.p2p.enable_tls")
 			assert.Equal(t, true, tls)
 			assert.Contains(t, o.StartScript(t), "scheme=https\n")

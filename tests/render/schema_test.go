@@ -247,7 +247,7 @@ var changed = map[string]string{
 	"metrics.enabled":                          `metrics: {enabled: false, serviceMonitor: {enabled: false}, prometheusRule: {enabled: false}}`,
 	"metrics.prometheusRule.runbookURL":        `metrics: {prometheusRule: {runbookURL: https://runbooks.example.org/qdrant}}`,
 	"metrics.prefix":                           `metrics: {prefix: q_, prometheusRule: {enabled: false}, dashboard: {enabled: false}}`,
-	"tls.enabled":                              `tls: {enabled: false}`,
+	"tls.mode":                                 `tls: {mode: none}`,
 	"tls.issuer":                               `tls: {issuer: secret, existingSecret: qdrant-tls}`,
 	"tls.existingSecret":                       `tls: {issuer: secret, existingSecret: other}`,
 	"tls.certKey":                              `tls: {issuer: secret, existingSecret: other, certKey: other}`,
@@ -256,6 +256,7 @@ var changed = map[string]string{
 	"tls.certManager.issuerKind":               `tls: {certManager: {issuerKind: ClusterIssuer}}`,
 	"tls.lifetime":                             `tls: {lifetime: 50d}`,
 	"tls.renewBefore":                          `tls: {renewBefore: 5m}`,
+	"tls.clientDelay":                          `tls: {clientDelay: 1h}`,
 	"tls.p2p":                                  `tls: {p2p: false}`,
 	"auth.existingSecret":                      `auth: {existingSecret: other}`,
 	"gateway.httpRoute.parentRefs":             `gateway: {httpRoute: {parentRefs: [{name: other}]}}`,
@@ -411,7 +412,7 @@ func TestEveryKeyIsUsed(t *testing.T) {
 	t.Parallel()
 	// Alerts and dashboards are long, and only keys of their own change them.
 	const short = "\nmetrics: {prometheusRule: {enabled: false}, dashboard: {enabled: false}}\n"
-	const withoutTLS = "\ntls: {enabled: false}\n"
+	const withoutTLS = "\ntls: {mode: none}\n"
 	long, base, plain := rendered(t, everything), rendered(t, everything, short), rendered(t, everything, short, withoutTLS)
 	for _, key := range declared(t) {
 		if key.Closed || changed[key.Path] == `-` {

@@ -146,7 +146,7 @@ func TestShepherdInThePod(t *testing.T) {
 				{Name: "watch", ContainerPort: 6337, Protocol: "TCP"}, {Name: "shepherd", ContainerPort: 6338, Protocol: "TCP"},
 			}, watch.Ports)
 		}},
-		"TLS of the server is not the sidecar's": {values: withShepherd + `tls: {enabled: true, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
+		"TLS of the server is not the sidecar's": {values: withShepherd + `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			server := o.Server(t)
 			assert.EqualValues(t, "HTTP", server.ReadinessProbe.HTTPGet.Scheme)
 			assert.EqualValues(t, "HTTP", server.Lifecycle.PreStop.HTTPGet.Scheme)
@@ -228,7 +228,7 @@ func TestShepherdValues(t *testing.T) {
 				}, pod.Volumes[i].Projected)
 			}
 		}},
-		"TLS": {values: withShepherd + `tls: {enabled: true, existingSecret: s, caKey: authority.pem}`, want: func(t *testing.T, o chart.Objects) {
+		"TLS": {values: withShepherd + `tls: {mode: strict, existingSecret: s, caKey: authority.pem}`, want: func(t *testing.T, o chart.Objects) {
 			for _, container := range []corev1.Container{o.Sidecar(t, "shepherd-start"), o.Sidecar(t, "shepherd-watch"), tend(t, o), o.Pod(t, "q-qdrant-test").Spec.Containers[0]} {
 				assert.Equal(t, "https", value(t, container, "SHEPHERD_SCHEME"), container.Name)
 				assert.Equal(t, "https", value(t, container, "SHEPHERD_P2P_SCHEME"), container.Name)
@@ -247,7 +247,7 @@ func TestShepherdValues(t *testing.T) {
 				assert.Equal(t, []corev1.KeyToPath{{Key: "authority.pem", Path: "authority.pem"}}, secrets[0].Items)
 			}
 		}},
-		"TLS for clients alone": {values: withShepherd + `tls: {enabled: true, existingSecret: s, p2p: false}`, want: func(t *testing.T, o chart.Objects) {
+		"TLS for clients alone": {values: withShepherd + `tls: {mode: strict, existingSecret: s, p2p: false}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, "https", value(t, o.Sidecar(t, "shepherd-start"), "SHEPHERD_SCHEME"))
 			assert.Equal(t, "http", value(t, o.Sidecar(t, "shepherd-start"), "SHEPHERD_P2P_SCHEME"))
 		}},

@@ -41,7 +41,7 @@ func TestScriptsAreBash(t *testing.T) {
 	t.Parallel()
 	shell := bash(t)
 	scripts := map[string]string{}
-	for name, values := range map[string]string{"a cluster": ``, "with TLS": `tls: {enabled: true, existingSecret: s}`, "a single node": `{replicas: 1, cluster: {enabled: false}}`, "shepherd": withShepherd} {
+	for name, values := range map[string]string{"a cluster": ``, "with TLS": `tls: {mode: strict, existingSecret: s}`, "a single node": `{replicas: 1, cluster: {enabled: false}}`, "shepherd": withShepherd} {
 		o := chart.Render(t, values)
 		scripts["start.sh of "+name] = o.StartScript(t)
 		if o.Has("Pod", "q-qdrant-test") && values != withShepherd {
@@ -245,12 +245,12 @@ func TestStart(t *testing.T) {
 			want: []string{"--uri", uri("q-qdrant-1"), "--bootstrap", uri("q-qdrant-0"), "--disable-telemetry", "two words"}, asked: []string{"q-qdrant-0"},
 		},
 		"with TLS peers have https addresses": {
-			pod: "q-qdrant-1", answers: []string{"q-qdrant-0"}, values: `tls: {enabled: true, existingSecret: s}`,
+			pod: "q-qdrant-1", answers: []string{"q-qdrant-0"}, values: `tls: {mode: strict, existingSecret: s}`,
 			want:  []string{"--uri", strings.Replace(uri("q-qdrant-1"), "http", "https", 1), "--bootstrap", strings.Replace(uri("q-qdrant-0"), "http", "https", 1)},
 			asked: []string{"q-qdrant-0"},
 		},
 		"with TLS for clients alone they have not": {
-			pod: "q-qdrant-1", answers: []string{"q-qdrant-0"}, values: `tls: {enabled: true, existingSecret: s, p2p: false}`,
+			pod: "q-qdrant-1", answers: []string{"q-qdrant-0"}, values: `tls: {mode: strict, existingSecret: s, p2p: false}`,
 			want: []string{"--uri", uri("q-qdrant-1"), "--bootstrap", uri("q-qdrant-0")}, asked: []string{"q-qdrant-0"},
 		},
 		"a single node has no peers": {

@@ -211,7 +211,7 @@ func TestProbes(t *testing.T) {
 					assert.Equal(t, [3]int32{first, first + 1, first + 2}, [3]int32{probe.PeriodSeconds, probe.TimeoutSeconds, probe.FailureThreshold})
 				}
 			}},
-		"probes speak TLS when the server does": {values: `tls: {enabled: true, existingSecret: certificate}`, want: func(t *testing.T, o chart.Objects) {
+		"probes speak TLS when the server does": {values: `tls: {mode: strict, existingSecret: certificate}`, want: func(t *testing.T, o chart.Objects) {
 			server := o.Server(t)
 			for _, probe := range []*corev1.Probe{server.StartupProbe, server.ReadinessProbe, server.LivenessProbe} {
 				assert.Equal(t, corev1.URISchemeHTTPS, probe.HTTPGet.Scheme)

@@ -16,7 +16,7 @@ func TestOwnAuthority(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, `
 shepherd: {enabled: true, image: {repository: example.org/shepherd}}
-tls: {enabled: true, issuer: shepherd, extraNames: [qdrant.example.org]}
+tls: {mode: strict, issuer: shepherd, extraNames: [qdrant.example.org]}
 proxy: {enabled: true}
 `)
 	job := o.Job(t, "q-qdrant-keys").Spec.Template.Spec.Containers

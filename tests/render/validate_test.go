@@ -33,7 +33,7 @@ var mistakes = map[string]refusal{
 	"shards in two ways":            {values: `collection: {shardNumber: 12, shardNumberPerNode: 2}`, want: []string{"collection.shardNumber: ", "set one of them to null"}},
 	"limits of a mode that is off":  {values: `strictMode: {maxQueryLimit: 10}`, want: []string{"strictMode.maxQueryLimit: ", "set strictMode.enabled=true"}},
 	"claims deleted by a scale-in":  {values: `persistence: {retentionPolicy: {whenScaled: Delete}}`, want: []string{"persistence.retentionPolicy.whenScaled: ", "set it to Retain"}},
-	"TLS without a certificate":     {values: `tls: {enabled: true}`, want: []string{"tls.existingSecret: ", "set it to the name of a Secret"}},
+	"TLS without a certificate":     {values: `tls: {mode: strict}`, want: []string{"tls.existingSecret: ", "set it to the name of a Secret"}},
 	"peers' keys without a key":     {values: `auth: {enforceInternal: true}`, want: []string{"auth.enforceInternal: ", "set auth.existingSecret"}},
 	"a load balancer without a key": {values: `loadBalancer: {enabled: true}`, want: []string{"loadBalancer.enabled: ", "set auth.existingSecret"}},
 	"a load balancer for nobody":    {values: `{auth: {existingSecret: s}, loadBalancer: {enabled: true}}`, want: []string{"loadBalancer.sourceRanges: ", "set the networks that can connect"}},
@@ -77,8 +77,15 @@ var mistakes = map[string]refusal{
 		want: []string{"fullnameOverride: ", "would be \"q-another\"", "; set fullnameOverride=q-qdrant"}},
 	"another name of the chart under the same name": {values: `{nameOverride: another, fullnameOverride: q-qdrant}`, live: selecting("qdrant"),
 		want: []string{"nameOverride: the StatefulSet selects its pods by the name \"qdrant\"", "; set nameOverride=qdrant"}},
-	"TLS between peers that speak plain text": {values: `tls: {enabled: true, existingSecret: s}`, live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`)},
+	"TLS between peers that speak plain text": {values: `tls: {mode: strict, existingSecret: s}`, live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`)},
 		want: []string{"tls.p2p: ", "; set tls.p2p=false"}},
+	"plain text between peers that speak TLS": {live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true, p2p: {enable_tls: true}}`)},
+		want: []string{"tls.p2p: ", "; set tls.mode=strict and tls.p2p=true"}},
+	"TLS for clients while pods run": {values: `{tls: {mode: strict, existingSecret: s, p2p: false}, shepherd: {enabled: true, image: {repository: r}}}`,
+		live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`), chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"tls.mode: ", "scale the StatefulSet to 0 first"}},
+	"the reserved mode of TLS": {values: `tls: {mode: permissive}`, want: []string{"tls.mode: permissive is reserved"}},
+	"the former switch of TLS": {values: `tls: {enabled: true}`, want: []string{"tls.enabled: ", "set tls.mode=strict"}},
+	"no time for clients":      {values: `tls: {clientDelay: 119s}`, want: []string{"tls.clientDelay: "}},
 	"an autoscaler for fewer pods than run": {values: `autoscaling: {enabled: true, maxReplicas: 4}`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 5)},
 		want: []string{"autoscaling.maxReplicas: 5 pods run, and the autoscaler would remove those above 4 at once", "; set autoscaling.maxReplicas=5, or remove peers first"}},
 	"fewer pods than the autoscaler has set": {live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 5), chart.LiveAutoscaler(chart.Fullname, 5)},
@@ -115,12 +122,12 @@ var mistakes = map[string]refusal{
 	"a name that is no header":         {values: `proxy: {headers: {"a b": c}}`, want: []string{"proxy.headers.a b: "}},
 	"only the proxy without a policy":  {values: `{proxy: {enabled: true, only: true}, networkPolicy: {enabled: false}}`, want: []string{"proxy.only: "}},
 	"the PROXY protocol from anybody":  {values: `proxy: {enabled: true, proxyProtocol: true}`, want: []string{"proxy.proxyProtocol: "}},
-	"an issuer without a name":         {values: `tls: {enabled: true, issuer: certManager}`, want: []string{"tls.certManager.issuerName: "}},
-	"two sources of certificates":      {values: `tls: {enabled: true, issuer: certManager, existingSecret: a, certKey: b, certManager: {issuerName: a}}`, want: []string{"tls.existingSecret: ", "tls.certKey: "}},
-	"a certificate for minutes":        {values: `tls: {enabled: true, issuer: certManager, certManager: {issuerName: a}, lifetime: 59m, renewBefore: 4m}`, want: []string{"tls.lifetime: ", "tls.renewBefore: "}},
-	"a renewal at once":                {values: `tls: {enabled: true, issuer: certManager, certManager: {issuerName: a}, lifetime: 2h, renewBefore: 2h}`, want: []string{"tls.renewBefore: "}},
-	"an authority without shepherd":    {values: `tls: {enabled: true, issuer: shepherd}`, want: []string{"tls.issuer: ", "set shepherd.enabled"}},
-	"a certificate for years":          {values: `{tls: {enabled: true, issuer: shepherd, lifetime: 400d}, shepherd: {enabled: true, image: {repository: r}}}`, want: []string{"tls.lifetime: "}},
+	"an issuer without a name":         {values: `tls: {mode: strict, issuer: certManager}`, want: []string{"tls.certManager.issuerName: "}},
+	"two sources of certificates":      {values: `tls: {mode: strict, issuer: certManager, existingSecret: a, certKey: b, certManager: {issuerName: a}}`, want: []string{"tls.existingSecret: ", "tls.certKey: "}},
+	"a certificate for minutes":        {values: `tls: {mode: strict, issuer: certManager, certManager: {issuerName: a}, lifetime: 59m, renewBefore: 4m}`, want: []string{"tls.lifetime: ", "tls.renewBefore: "}},
+	"a renewal at once":                {values: `tls: {mode: strict, issuer: certManager, certManager: {issuerName: a}, lifetime: 2h, renewBefore: 2h}`, want: []string{"tls.renewBefore: "}},
+	"an authority without shepherd":    {values: `tls: {mode: strict, issuer: shepherd}`, want: []string{"tls.issuer: ", "set shepherd.enabled"}},
+	"a certificate for years":          {values: `{tls: {mode: strict, issuer: shepherd, lifetime: 400d}, shepherd: {enabled: true, image: {repository: r}}}`, want: []string{"tls.lifetime: "}},
 	"half a huge page":                 {values: `resources: {limits: {hugepages-2Mi: 3Mi}}`, want: []string{"resources.limits.hugepages-2Mi: "}},
 	"a device that is only requested":  {values: `resources: {requests: {nvidia.com/gpu: 1}}`, want: []string{"resources.limits.nvidia.com/gpu: "}},
 	"no access mode":                   {values: `persistence: {data: {accessModes: []}, audit: {accessModes: [ReadWriteOncePod, ReadWriteMany]}}`, want: []string{"persistence.data.accessModes: ", "persistence.audit.accessModes: ", "; set it to [ReadWriteOnce]"}},
@@ -229,7 +236,7 @@ func TestEveryRuleIsBroken(t *testing.T) {
 // All that is wrong is said at once, so that nobody has to try again and again.
 func TestAllMistakesAreSaidAtOnce(t *testing.T) {
 	t.Parallel()
-	err := chart.RenderErr(t, `{tls: {enabled: true}, podDisruptionBudget: {maxUnavailable: 3}, metrics: {enabled: false, serviceMonitor: {enabled: true}}}`)
+	err := chart.RenderErr(t, `{tls: {mode: strict}, podDisruptionBudget: {maxUnavailable: 3}, metrics: {enabled: false, serviceMonitor: {enabled: true}}}`)
 	for _, want := range []string{"tls.existingSecret: ", "podDisruptionBudget.maxUnavailable: ", "metrics.serviceMonitor.enabled: "} {
 		assert.ErrorContains(t, err, "\n  "+want)
 	}

@@ -136,7 +136,7 @@ persistence:
 			assert.Equal(t, ptr.To(false), class.AllowVolumeExpansion)
 			assert.Equal(t, ptr.To(storagev1.VolumeBindingImmediate), class.VolumeBindingMode)
 		}},
-		"the certificate is mounted read-only": {values: `tls: {enabled: true, existingSecret: certificate}`, want: func(t *testing.T, o chart.Objects) {
+		"the certificate is mounted read-only": {values: `tls: {mode: strict, existingSecret: certificate}`, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, "certificate", volume(t, o, "qdrant-tls").Secret.SecretName)
 			assert.Contains(t, o.Server(t).VolumeMounts, corev1.VolumeMount{Name: "qdrant-tls", MountPath: "/qdrant/tls", ReadOnly: true})
 		}},

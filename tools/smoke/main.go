@@ -8,11 +8,14 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -45,6 +48,7 @@ func main() {
 // smoke holds the flags.
 type smoke struct {
 	target, rest, keyFile, collection string
+	ca, serverName                    string
 	words                             int
 	timeout                           time.Duration
 	standIn                           bool
@@ -59,6 +63,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.StringVar(&s.target, "target", "127.0.0.1:6334", "gRPC `address` of the server, host:port")
 	flags.StringVar(&s.rest, "rest", "http://127.0.0.1:6333", "REST `URL` of the server")
 	flags.StringVar(&s.keyFile, "api-key-file", "", "`file` with the API key; by default the value of $"+keyVariable+"")
+	flags.StringVar(&s.ca, "ca", "", "`file` with the authorities of the server; with it, gRPC uses TLS")
+	flags.StringVar(&s.serverName, "server-name", "", "`name` in the certificate of the server, if it is not the host")
 	flags.StringVar(&s.collection, "collection", "smoke", "`name` of the collection to create; an existing one is replaced")
 	flags.IntVar(&s.words, "n", wordvectors.MaxFrequent, fmt.Sprintf("`number` of words to load, the most frequent ones, at most %d", wordvectors.MaxFrequent))
 	flags.DurationVar(&s.timeout, "timeout", 15*time.Minute, "`time` after which to give up")
@@ -90,7 +96,12 @@ func (s smoke) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	peers, err := s.describeServer(ctx, clusterapi.New(s.rest, key))
+	encrypted, err := s.tls()
+	if err != nil {
+		return err
+	}
+	over := &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: encrypted}}
+	peers, err := s.describeServer(ctx, clusterapi.NewWithHTTP(s.rest, key, over))
 	if err != nil {
 		return err
 	}
@@ -98,7 +109,7 @@ func (s smoke) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := workload.Connect(s.target, key)
+	client, err := workload.Connect(s.target, key, encrypted)
 	if err != nil {
 		return err
 	}
@@ -114,6 +125,20 @@ func (s smoke) run(ctx context.Context) error {
 	}
 	s.say("done", "every answer was right; collection %s stays", s.collection)
 	return nil
+}
+
+// tls returns nil without a file of authorities.
+func (s smoke) tls() (*tls.Config, error) {
+	if s.ca == "" {
+		return nil, nil
+	}
+	text, err := os.ReadFile(s.ca)
+	if err != nil {
+		return nil, fmt.Errorf("reading the authorities: %w", err)
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: s.serverName, MinVersion: tls.VersionTLS12}
+	config.RootCAs.AppendCertsFromPEM(text)
+	return config, nil
 }
 
 func (s smoke) key() (string, error) {

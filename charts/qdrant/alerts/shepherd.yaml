@@ -326,3 +326,17 @@ groups:
           runbook: >-
             /shepherd certificates says why. With tls.restart=manual, restart the pods with kubectl rollout restart.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCertificateOutdated.md
+
+      - alert: ShepherdCertificatePending
+        expr: max by (namespace, job) (shepherd_certificate_pending{job="shepherd"}) > 0
+        for: 3h
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of the issuer does not reach the servers
+          description: >-
+            For 3 hours, shepherd has refused the certificate of the issuer, or a change of the authority has not ended.
+            The servers go on with the old certificate until it expires.
+          runbook: >-
+            /shepherd certificates gives the reason in the line Pending.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCertificatePending.md

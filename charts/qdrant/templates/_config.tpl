@@ -1,6 +1,6 @@
 {{/* The scheme of the REST, gRPC and metrics ports: http or https. */}}
 {{- define "qdrant.scheme" -}}
-{{ .Values.tls.enabled | ternary "https" "http" }}
+{{ eq .Values.tls.mode "strict" | ternary "https" "http" }}
 {{- end }}
 
 {{/* Whether the Services can have IPv6 addresses, so that pods listen on both families: "true", or empty. */}}
@@ -12,7 +12,7 @@
 
 {{/* The scheme of peer URIs. */}}
 {{- define "qdrant.p2p.scheme" -}}
-{{ and .Values.tls.enabled .Values.tls.p2p | ternary "https" "http" }}
+{{ and (eq .Values.tls.mode "strict") .Values.tls.p2p | ternary "https" "http" }}
 {{- end }}
 
 {{/* Copies of each shard in a new collection. With two copies on three peers, any one peer can be lost. */}}
@@ -60,7 +60,7 @@ win over the on_disk of a client's request, which nearly all clients still send.
 */}}
 {{- define "qdrant.config" -}}
 {{- $v := .Values -}}
-{{- $tls := $v.tls.enabled -}}
+{{- $tls := eq $v.tls.mode "strict" -}}
 {{- $ipv6 := include "qdrant.listensOnIPv6" . | empty | not -}}
 {{- $keeper := include "qdrant.quotas.keeper" . -}}
 {{- $quotas := eq $keeper "server" | ternary $v.quotas dict -}}

@@ -13,7 +13,7 @@ another job than the alerts expect.
   params:
     per_collection: ["true"]
   {{- end }}
-  {{- if $v.tls.enabled }}
+  {{- if eq $v.tls.mode "strict" }}
   tlsConfig:
     {{- with $v.metrics.serviceMonitor.tlsConfig }}
     {{- toYaml . | nindent 4 }}

@@ -56,14 +56,10 @@ allow to change a selector, and the Services would select no pod.
 {{- end }}
 {{- end }}
 
-{{/* Whether the peers in the cluster speak plain text to each other: "true", or empty. */}}
-{{- define "qdrant.p2p.plain" -}}
+{{/* The configuration of the servers as it is in the cluster. Empty for a new release, or without a cluster to ask. */}}
+{{- define "qdrant.config.live" -}}
 {{- if .Release.IsUpgrade -}}
-{{- with lookup "v1" "ConfigMap" .Release.Namespace (include "qdrant.fullname" .) -}}
-{{- with dig "data" "production.yaml" "" . | fromYaml -}}
-{{- if and (dig "cluster" "enabled" false .) (not (dig "cluster" "p2p" "enable_tls" false .)) -}}true{{- end -}}
-{{- end -}}
-{{- end -}}
+{{- lookup "v1" "ConfigMap" .Release.Namespace (include "qdrant.fullname" .) | dig "data" "production.yaml" "" -}}
 {{- end -}}
 {{- end }}
 
@@ -152,48 +148,6 @@ Usage: {{ include "qdrant.imageReference" (dict "root" . "image" .Values.image "
 {{- else }}
 {{- printf "%s:%s" $repository (.image.tag | default .tag) }}
 {{- end }}
-{{- end }}
-
-{{/* The Secret with the certificate of the servers. */}}
-{{- define "qdrant.tls.secretName" -}}
-{{- if eq .Values.tls.issuer "secret" }}
-{{- .Values.tls.existingSecret }}
-{{- else }}
-{{- include "qdrant.fullname" . }}-tls
-{{- end }}
-{{- end }}
-
-{{/* Not empty if shepherd issues the certificate. */}}
-{{- define "qdrant.tls.own" -}}
-{{- if and .Values.tls.enabled (eq .Values.tls.issuer "shepherd") }}true{{ end }}
-{{- end }}
-
-{{/* The Secret with the key of shepherd's authority. */}}
-{{- define "qdrant.tls.authorityName" -}}
-{{ include "qdrant.fullname" . }}-authority
-{{- end }}
-
-{{/* The names of the servers' certificate, as a list: those of the pods, of the Services for clients, and tls.extraNames. */}}
-{{- define "qdrant.tls.names" -}}
-- {{ printf "*.%s" (include "qdrant.headless.domain" (dict "root" .)) | quote }}
-{{- range $service := list (include "qdrant.fullname" .) (printf "%s-clients" (include "qdrant.fullname" .)) }}
-- {{ include "qdrant.service.domain" (dict "root" $ "service" $service) | quote }}
-- {{ printf "%s.%s.svc" $service $.Release.Namespace | quote }}
-- {{ printf "%s.%s" $service $.Release.Namespace | quote }}
-- {{ $service | quote }}
-{{- end }}
-{{- range .Values.tls.extraNames }}
-- {{ . | quote }}
-{{- end }}
-{{- end }}
-
-{{/* What shepherd needs to issue the certificate. */}}
-{{- define "qdrant.tls.env" -}}
-- {name: SHEPHERD_TLS_SECRET, value: {{ include "qdrant.tls.secretName" . | quote }}}
-- {name: SHEPHERD_AUTHORITY_SECRET, value: {{ include "qdrant.tls.authorityName" . | quote }}}
-- {name: SHEPHERD_TLS_NAMES, value: {{ include "qdrant.tls.names" . | fromYamlArray | join "," | quote }}}
-- {name: SHEPHERD_TLS_LIFETIME, value: {{ include "qdrant.seconds" .Values.tls.lifetime }}s}
-- {name: SHEPHERD_TLS_RENEW_BEFORE, value: {{ include "qdrant.seconds" .Values.tls.renewBefore }}s}
 {{- end }}
 
 {{/*

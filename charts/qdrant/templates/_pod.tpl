@@ -172,7 +172,7 @@ securityContext:
     {{- if .Values.shepherd.enabled }}
     - {name: shepherd, mountPath: /qdrant/shepherd, readOnly: true}
     {{- end }}
-    {{- if .Values.tls.enabled }}
+    {{- if eq .Values.tls.mode "strict" }}
     - {name: qdrant-tls, mountPath: /qdrant/tls, readOnly: true}
     {{- end }}
     {{- with .Values.extraVolumeMounts }}
@@ -273,10 +273,17 @@ failureThreshold: {{ int .probe.failureThreshold }}
 - name: qdrant-snapshots
   emptyDir: {}
 {{- end }}
-{{- if .Values.tls.enabled }}
+{{- if eq .Values.tls.mode "strict" }}
 - name: qdrant-tls
   secret:
     secretName: {{ include "qdrant.tls.secretName" . | quote }}
+    {{- if include "qdrant.tls.live" . }}
+    # With a list of entries, the pod does not start until shepherd has written them.
+    items:
+      {{- range list .Values.tls.certKey .Values.tls.keyKey .Values.tls.caKey | uniq }}
+      - {key: {{ . | quote }}, path: {{ . | quote }}}
+      {{- end }}
+    {{- end }}
 {{- end }}
 {{- with .Values.extraVolumes }}
 {{ toYaml . }}

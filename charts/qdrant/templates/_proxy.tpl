@@ -184,7 +184,7 @@ has just stopped.
 {{- define "qdrant.proxy.config" -}}
 {{- $proxy := .Values.proxy -}}
 {{- $upstream := include "qdrant.proxy.upstream" . -}}
-{{- $secure := .Values.tls.enabled -}}
+{{- $secure := eq .Values.tls.mode "strict" -}}
 worker_processes {{ int $proxy.workers }};
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
 pid /tmp/nginx.pid;

@@ -58,7 +58,7 @@ Usage: {{ include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" "qdrant
 - {name: SHEPHERD_DOMAIN, value: {{ include "qdrant.headless.domain" (dict "root" . "namespace" "$(SHEPHERD_NAMESPACE)") | quote }}}
 - {name: SHEPHERD_SCHEME, value: {{ include "qdrant.scheme" . | quote }}}
 - {name: SHEPHERD_P2P_SCHEME, value: {{ include "qdrant.p2p.scheme" . | quote }}}
-{{- if .Values.tls.enabled }}
+{{- if eq .Values.tls.mode "strict" }}
 - {name: SHEPHERD_CA_FILE, value: /qdrant/tls/{{ .Values.tls.caKey }}}
 {{- end }}
 {{- if include "qdrant.auth.secretName" . }}
@@ -109,7 +109,7 @@ Usage: {{ include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" "qdrant
     - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.seconds" .Values.rollout.permitFor }}s}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}
-    {{- if .Values.tls.enabled }}
+    {{- if eq .Values.tls.mode "strict" }}
     - {name: SHEPHERD_CERT_FILE, value: /qdrant/tls/{{ .Values.tls.certKey }}}
     - {name: SHEPHERD_KEY_FILE, value: /qdrant/tls/{{ .Values.tls.keyKey }}}
     - {name: SHEPHERD_TLS_PEERS, value: {{ eq (include "qdrant.p2p.scheme" .) "https" | quote }}}
@@ -149,7 +149,7 @@ What every container that asks the servers mounts, each on a line of its own: th
 API keys. No subPath: the kubelet never updates those. Empty without TLS and keys.
 */}}
 {{- define "qdrant.shepherd.peerMounts" -}}
-{{- if .Values.tls.enabled }}
+{{- if eq .Values.tls.mode "strict" }}
 - {name: qdrant-tls, mountPath: /qdrant/tls, readOnly: true}
 {{- end }}
 {{- if include "qdrant.auth.secretName" . }}
@@ -179,11 +179,15 @@ containers mount the volume, so every user in them may read it; with another mod
 
 {{/* The volumes of qdrant.shepherd.peerMounts in pods without a server. They need only the CA, not the private key. */}}
 {{- define "qdrant.shepherd.peerVolumes" -}}
-{{- if .Values.tls.enabled }}
+{{- if eq .Values.tls.mode "strict" }}
 - name: qdrant-tls
   secret:
     secretName: {{ include "qdrant.tls.secretName" . | quote }}
     items: [{key: {{ .Values.tls.caKey | quote }}, path: {{ .Values.tls.caKey | quote }}}]
+    {{- if include "qdrant.tls.live" . }}
+    # tend must start without the entry, because it writes it.
+    optional: true
+    {{- end }}
 {{- end }}
 {{- include "qdrant.shepherd.keysVolume" . }}
 {{- end }}

@@ -40,6 +40,7 @@ changes nothing if a rule fails.
   "hnsw.onDisk" "set hnsw.memory=cold for true, or cached for false"
   "strictMode.maxResidentMemoryPercent" "set quotas.maxResidentMemoryPercent and quotas.enabled=true"
   "strictMode.maxDiskUsagePercent" "set quotas.maxDiskUsagePercent and quotas.enabled=true"
+  "tls.enabled" "set tls.mode=strict for true, or none for false"
   "persistence.scratch" "remove it, because the server builds and unpacks snapshots on the data volume"
 -}}
 {{- range $path, $fix := $former -}}
@@ -116,7 +117,7 @@ changes nothing if a rule fails.
   "service.api_key" "set auth.existingSecret; a key must not be in values or in a ConfigMap"
   "service.read_only_api_key" "set auth.existingSecret; a key must not be in values or in a ConfigMap"
   "service.alt_api_key" "set auth.existingSecret; a key must not be in values or in a ConfigMap"
-  "service.enable_tls" "set tls.enabled"
+  "service.enable_tls" "set tls.mode"
   "service.verify_https_client_certificate" "remove it; the kubelet's probes have no client certificate, so no pod would become ready"
   "service.http_port" "remove it; Services, probes and policies use port 6333"
   "service.grpc_port" "remove it; Services and policies use port 6334"
@@ -125,7 +126,7 @@ changes nothing if a rule fails.
   "cluster.enabled" "set the value cluster.enabled"
   "cluster.peer_id" "remove it; all servers would have the same id, and each chooses its own"
   "cluster.p2p.port" "remove it; Services and policies use port 6335"
-  "cluster.p2p.enable_tls" "set tls.enabled and tls.p2p"
+  "cluster.p2p.enable_tls" "set tls.mode and tls.p2p"
   "storage.storage_path" "remove it; the data volume is mounted at /qdrant/storage"
   "storage.snapshots_path" "remove it; the snapshots volume is mounted at /qdrant/snapshots"
   "storage.snapshots_config.s3_config.access_key" "set QDRANT__STORAGE__SNAPSHOTS_CONFIG__S3_CONFIG__ACCESS_KEY in extraEnv from a Secret"
@@ -207,7 +208,7 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "persistence.retentionPolicy.whenScaled: Delete can erase the only copy of data on a peer that leaves; set it to Retain, and delete claims by hand after their peer is gone" -}}
 {{- end -}}
 
-{{- if $v.tls.enabled -}}
+{{- if eq $v.tls.mode "strict" -}}
 {{- if eq $v.tls.issuer "secret" -}}
 {{- if not $v.tls.existingSecret -}}
 {{- $wrong = append $wrong "tls.existingSecret: TLS requires a certificate; set it to the name of a Secret with tls.crt, tls.key and ca.crt, or set tls.issuer to shepherd or certManager" -}}
@@ -235,8 +236,25 @@ changes nothing if a rule fails.
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- if and (eq (include "qdrant.p2p.scheme" .) "https") (include "qdrant.p2p.plain" .) -}}
+{{- if eq $v.tls.mode "permissive" -}}
+{{- $wrong = append $wrong "tls.mode: permissive is reserved for a later version; set it to strict or none" -}}
+{{- end -}}
+{{- if lt (include "qdrant.seconds" $v.tls.clientDelay | int64) 120 -}}
+{{- $wrong = append $wrong "tls.clientDelay: the proxy and shepherd may need two minutes to get a new authority; set it to 2m or more" -}}
+{{- end -}}
+{{- $running := include "qdrant.config.live" . | fromYaml -}}
+{{- if dig "cluster" "enabled" false $running -}}
+{{- $wanted := eq (include "qdrant.p2p.scheme" .) "https" -}}
+{{- $encrypted := dig "cluster" "p2p" "enable_tls" false $running -}}
+{{- if and $wanted (not $encrypted) -}}
 {{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses without TLS, and that cannot change; set tls.p2p=false" -}}
+{{- else if and $encrypted (not $wanted) -}}
+{{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses with TLS, and that cannot change; set tls.mode=strict and tls.p2p=true" -}}
+{{- else if and $v.shepherd.enabled (ne (eq $v.tls.mode "strict") (dig "service" "enable_tls" false $running)) -}}
+{{- if gt (lookup "apps/v1" "StatefulSet" .Release.Namespace $fullname | dig "spec" "replicas" 0 | int) 1 -}}
+{{- $wrong = append $wrong "tls.mode: pods with and without TLS cannot ask each other, so the rollout would stop at the first one; set it back, or scale the StatefulSet to 0 first" -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- range $name, $value := $v.proxy.headers -}}
 {{- if not (and (regexMatch "^[A-Za-z][A-Za-z0-9-]*$" $name) (regexMatch "^[^\"\\\\$\\x00-\\x1f]*$" $value)) -}}

@@ -1,11 +1,11 @@
-{{- if and .Values.tls.enabled (eq .Values.tls.issuer "certManager") }}
+{{- if and (eq .Values.tls.mode "strict") (eq .Values.tls.issuer "certManager") }}
 {{- $settings := .Values.tls.certManager }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.fullname" .)) | nindent 2 }}
 spec:
-  secretName: {{ include "qdrant.tls.secretName" . | quote }}
+  secretName: {{ include "qdrant.tls.sourceName" . | quote }}
   issuerRef: {name: {{ $settings.issuerName | quote }}, kind: {{ $settings.issuerKind }}, group: {{ $settings.issuerGroup | quote }}}
   duration: {{ include "qdrant.seconds" .Values.tls.lifetime }}s
   renewBefore: {{ include "qdrant.seconds" .Values.tls.renewBefore }}s

@@ -35,7 +35,7 @@ spec:
         - name: nginx
           image: {{ include "qdrant.proxy.image" . | quote }}
           imagePullPolicy: {{ .Values.proxy.image.pullPolicy }}
-          {{- if .Values.tls.enabled }}
+          {{- if eq .Values.tls.mode "strict" }}
           command:
             - sh
             - -c
@@ -81,7 +81,7 @@ spec:
             {{- if .Values.proxy.tls.existingSecret }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
-            {{- if .Values.tls.enabled }}
+            {{- if eq .Values.tls.mode "strict" }}
             - {name: servers, mountPath: /servers, readOnly: true}
             {{- end }}
       volumes:
@@ -93,7 +93,7 @@ spec:
         - name: tls
           secret: {secretName: {{ . | quote }}}
         {{- end }}
-        {{- if .Values.tls.enabled }}
+        {{- if eq .Values.tls.mode "strict" }}
         - name: servers
           secret:
             secretName: {{ include "qdrant.tls.secretName" . | quote }}

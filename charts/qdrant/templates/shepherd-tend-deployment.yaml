@@ -58,8 +58,8 @@ spec:
             - {name: SHEPHERD_QUOTAS, value: {{ . | quote }}}
             {{- end }}
             {{- end }}
-            {{- if include "qdrant.tls.own" . }}
-            {{- include "qdrant.tls.env" . | nindent 12 }}
+            {{- if eq .Values.tls.mode "strict" }}
+            {{- include "qdrant.tls.tendEnv" . | nindent 12 }}
             {{- end }}
             - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: {{ .Values.recovery.replaceLostVolumes | quote }}}
           ports:

@@ -55,6 +55,24 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
     verbs: [get, update]
+  {{- if eq .Values.tls.mode "strict" }}
+  # The authorities for clients.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "qdrant.tls.trustName" . | quote }}]
+    verbs: [get, update]
+  {{- end }}
+  {{- if include "qdrant.tls.live" . }}
+  # The certificate of the issuer, and the copy that the pods mount.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ include "qdrant.tls.sourceName" . | quote }}]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ include "qdrant.tls.secretName" . | quote }}]
+    verbs: [get, update]
+  {{- end }}
   {{- if include "qdrant.tls.own" . }}
   # The authority and the certificate of the servers, to renew them.
   - apiGroups: [""]

@@ -1,4 +1,4 @@
-{{- if and .Values.helmTest.enabled .Values.networkPolicy.enabled (or .Values.shepherd.enabled (not .Values.tls.enabled)) }}
+{{- if and .Values.helmTest.enabled .Values.networkPolicy.enabled (or .Values.shepherd.enabled (ne .Values.tls.mode "strict")) }}
 # The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

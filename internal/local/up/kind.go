@@ -123,7 +123,13 @@ func (k *kind) command(ctx context.Context, program string, arguments ...string)
 	return command
 }
 
-func (k *kind) values() map[string]any { return nil }
+func (k *kind) values() map[string]any {
+	if !k.settings.TLS {
+		return nil
+	}
+	// Forwarded ports are at localhost.
+	return map[string]any{"tls": map[string]any{"mode": "strict", "issuer": "shepherd", "extraNames": []any{"localhost"}}}
+}
 
 // reach forwards ports, and reads their numbers from the output of kubectl.
 func (k *kind) reach(ctx context.Context) (addresses, error) {
@@ -162,7 +168,7 @@ func (k *kind) reach(ctx context.Context) (addresses, error) {
 }
 
 func (k *kind) describe() closing {
-	return closing{
+	c := closing{
 		Kubernetes: "kind cluster " + k.cluster + ": three workers in Docker, in three zones",
 		Qdrant:     "a server in each pod",
 		Shepherd:   "in the pods: start and watch beside each server, tend in " + deployment,
@@ -173,6 +179,11 @@ func (k *kind) describe() closing {
 		Prove:   fmt.Sprintf("helm -n %s test %s", namespace, release),
 		Deletes: "the kind cluster",
 	}
+	if k.settings.TLS {
+		c.REST = "--cacert " + k.settings.authorities() + " https://localhost:6333"
+		c.GRPC = "localhost:6334 (for vector: export QDRANT_CA=" + k.settings.authorities() + ")"
+	}
+	return c
 }
 
 // abandon keeps the cluster: creating it took minutes, and it shows what went wrong.

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"helm.sh/helm/v3/pkg/chartutil"
@@ -41,6 +42,18 @@ func prepareNamespace(ctx context.Context, api kubernetes.Interface) (key string
 		return "", fmt.Errorf("reading the API key: %w", err)
 	}
 	return string(keys.Data[secretKey]), nil
+}
+
+// saveAuthorities writes the authorities of the servers to a file, for clients on this machine.
+func saveAuthorities(ctx context.Context, api kubernetes.Interface, file string) error {
+	certificate, err := api.CoreV1().Secrets(namespace).Get(ctx, statefulSet+"-tls", metav1.GetOptions{})
+	if err == nil {
+		err = os.WriteFile(file, certificate.Data["ca.crt"], 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("saving the authorities of the servers: %w", err)
+	}
+	return nil
 }
 
 // install installs the release, or upgrades the existing one.

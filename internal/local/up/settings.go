@@ -48,6 +48,8 @@ type Settings struct {
 	// Cluster and NodeImage are the name and the node image of the kind cluster; the defaults are qdrant-up and
 	// kind's image (CLUSTER, KIND_NODE_IMAGE).
 	Cluster, NodeImage string
+	// TLS encrypts all connections, with shepherd's authority. It needs kind (TLS).
+	TLS bool
 }
 
 // Read reads the settings from the environment.
@@ -67,6 +69,9 @@ func Read(env func(string) string) (Settings, error) {
 	case "", inKind, inLocal:
 	default:
 		return s, fmt.Errorf("UP: %q is neither kind nor local; leave it unset to use kind if Docker is running", s.World)
+	}
+	if s.TLS, err = strconv.ParseBool(cmp.Or(env("TLS"), "0")); err != nil {
+		return s, fmt.Errorf("TLS: %q is neither 1 nor 0", env("TLS"))
 	}
 	if text := env("PORT"); text != "" {
 		s.Port, err = strconv.Atoi(text)
@@ -101,6 +106,9 @@ func (s Settings) path(names ...string) string {
 
 // kubeconfig returns the path of the kubeconfig, which exists once the cluster answers.
 func (s Settings) kubeconfig() string { return s.path("kubeconfig") }
+
+// authorities returns the path of the file with the authorities of the servers, which exists with TLS.
+func (s Settings) authorities() string { return s.path("ca.crt") }
 
 // directoryLock is the right to start and stop things in the directory.
 type directoryLock struct{ lock *flock.Flock }

@@ -61,6 +61,9 @@ func Up(ctx context.Context, settings Settings, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if _, isKind := w.(*kind); settings.TLS && !isKind {
+		return errors.New("TLS=1 needs a kind cluster, because a Job creates the authority; start Docker, or leave TLS unset")
+	}
 	screen := &screen{out: out, began: time.Now()}
 	screen.print(w.introduce())
 	if left {
@@ -94,6 +97,11 @@ func fill(ctx context.Context, settings Settings, w world, screen *screen) error
 	pods, err := watchRollout(ctx, api, screen)
 	if err != nil {
 		return err
+	}
+	if settings.TLS {
+		if err := saveAuthorities(ctx, api, settings.authorities()); err != nil {
+			return err
+		}
 	}
 	screen.title("A workload over real vectors")
 	if err := runWorkload(ctx, settings, w, key, screen); err != nil {

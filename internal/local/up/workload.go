@@ -17,7 +17,11 @@ func runWorkload(ctx context.Context, settings Settings, w world, key string, sc
 	if err != nil {
 		return err
 	}
-	arguments := []string{"run", "./tools/smoke", "-target", to.grpc, "-rest", "http://" + to.rest}
+	arguments, scheme := []string{"run", "./tools/smoke", "-target", to.grpc}, "http://"
+	if settings.TLS {
+		arguments, scheme = append(arguments, "-ca", settings.authorities(), "-server-name", statefulSet), "https://"
+	}
+	arguments = append(arguments, "-rest", scheme+to.rest)
 	if w.describe().StandIn {
 		arguments = append(arguments, "-stand-in")
 	}

@@ -122,7 +122,7 @@ func (a Authority) Issue(names []string, valid time.Duration, now time.Time) (ma
 	}
 	encoded, err := encodeKey(key)
 	chain := slices.Concat([]*x509.Certificate{certificate}, a.Bridges)
-	return map[string][]byte{entryCertificate: encode(chain), entryKey: encoded, entryAuthorities: encode(a.Trusted())}, err
+	return map[string][]byte{entryCertificate: certs.Encode(chain), entryKey: encoded, entryAuthorities: certs.Encode(a.Trusted())}, err
 }
 
 // Parse reads an authority from the entries of its Secret.
@@ -161,9 +161,9 @@ func Parse(entries map[string][]byte) (Authority, error) {
 // Entries returns the entries of the authority's Secret.
 func (a Authority) Entries() (map[string][]byte, error) {
 	key, err := encodeKey(a.key)
-	entries := map[string][]byte{entryCertificate: encode([]*x509.Certificate{a.Certificate}), entryKey: key}
+	entries := map[string][]byte{entryCertificate: certs.Encode([]*x509.Certificate{a.Certificate}), entryKey: key}
 	if len(a.Former) > 0 {
-		entries[entryFormer], entries[entryBridges] = encode(a.Former), encode(a.Bridges)
+		entries[entryFormer], entries[entryBridges] = certs.Encode(a.Former), certs.Encode(a.Bridges)
 	}
 	if a.Forget {
 		entries[entryForget] = []byte("true")
@@ -185,14 +185,6 @@ func newSerial() *big.Int {
 	_, _ = rand.Read(bytes) // never fails
 	bytes[0] = bytes[0]&0x7f | 0x40
 	return new(big.Int).SetBytes(bytes)
-}
-
-func encode(list []*x509.Certificate) []byte {
-	var text []byte
-	for _, certificate := range list {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})...)
-	}
-	return text
 }
 
 func encodeKey(key crypto.Signer) ([]byte, error) {

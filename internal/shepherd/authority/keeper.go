@@ -2,63 +2,50 @@ package authority
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/retry"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
-// callTimeout bounds one call of the API server.
-const callTimeout = 10 * time.Second
-
-// Release reads what the servers use.
-type Release interface {
-	StatefulSet(ctx context.Context) (kube.StatefulSet, error)
-	Pods(ctx context.Context) ([]kube.Pod, error)
-	Claims(ctx context.Context, upTo int) ([]kube.Claim, error)
+// Kubernetes is the part of the API server that a Keeper uses; see package kube.
+type Kubernetes interface {
+	Secret(ctx context.Context, name string) (*corev1.Secret, error)
+	CreateTLSSecret(ctx context.Context, name string, entries map[string][]byte) error
+	UpdateSecret(ctx context.Context, secret *corev1.Secret, entries map[string][]byte) error
+	Certificates(ctx context.Context) (map[string]certs.Report, error)
 }
 
 // Keeper keeps the two Secrets of a release: that of the authority, and that of the servers, which has no key of the
 // authority.
 type Keeper struct {
-	API       kubernetes.Interface
-	Namespace string
+	Kubernetes Kubernetes
 	// Authority and Servers are the names of the Secrets. Cluster names the cluster in the certificates.
 	Authority, Servers, Cluster string
 	Settings                    Settings
-	// Release may be nil for Create.
-	Release Release
-	// ReplicasLimit is the highest number of pods.
-	ReplicasLimit int
-	Log           *slog.Logger
+	Log                         *slog.Logger
 }
 
 // Create creates the Secrets unless they exist, and reports whether it did. An authority that is missing beside a
 // certificate is an error: the servers would not accept certificates of another one.
 func (k Keeper) Create(ctx context.Context) (created bool, err error) {
-	authority, servers := k.get(ctx, k.Authority), k.get(ctx, k.Servers)
-	if err := errors.Join(authority.err, servers.err); err != nil {
+	authority, servers, err := k.secrets(ctx)
+	if err != nil {
 		return false, err
 	}
 	switch {
-	case authority.object != nil && servers.object != nil:
+	case authority != nil && servers != nil:
 		return false, nil
-	case authority.object == nil && servers.object != nil:
+	case authority == nil && servers != nil:
 		return false, fmt.Errorf("secret %s exists without %s: restore the Secret of the authority, or delete both while no server runs", k.Servers, k.Authority)
 	}
 	var a Authority
-	if authority.object != nil { // an earlier attempt ended in the middle
-		a, err = k.parse(authority.object)
+	if authority != nil { // an earlier attempt ended in the middle
+		a, err = k.parse(authority)
 	} else {
 		a, err = k.createAuthority(ctx)
 	}
@@ -69,7 +56,7 @@ func (k Keeper) Create(ctx context.Context) (created bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return true, k.create(ctx, k.Servers, entries)
+	return true, k.Kubernetes.CreateTLSSecret(ctx, k.Servers, entries)
 }
 
 func (k Keeper) createAuthority(ctx context.Context) (Authority, error) {
@@ -81,7 +68,7 @@ func (k Keeper) createAuthority(ctx context.Context) (Authority, error) {
 	if err != nil {
 		return a, err
 	}
-	return a, k.create(ctx, k.Authority, entries)
+	return a, k.Kubernetes.CreateTLSSecret(ctx, k.Authority, entries)
 }
 
 // Run renews what has to be renewed, until the context ends.
@@ -141,14 +128,14 @@ func (k Keeper) Rotate(ctx context.Context, r Rotation) error {
 
 // once looks at the Secrets, and takes the step that next returns.
 func (k Keeper) once(ctx context.Context, now time.Time, next func(*Present) (Step, string)) (Step, error) {
-	authority, servers := k.get(ctx, k.Authority), k.get(ctx, k.Servers)
-	if err := errors.Join(authority.err, servers.err); err != nil {
+	authority, servers, err := k.secrets(ctx)
+	if err != nil {
 		return Keep, err
 	}
-	if authority.object == nil || servers.object == nil {
+	if authority == nil || servers == nil {
 		return Keep, fmt.Errorf("secret %s or %s is missing", k.Authority, k.Servers)
 	}
-	p, err := k.present(ctx, authority.object, servers.object)
+	p, err := k.present(ctx, authority, servers)
 	if err != nil {
 		return Keep, err
 	}
@@ -156,10 +143,10 @@ func (k Keeper) once(ctx context.Context, now time.Time, next func(*Present) (St
 	if step == Keep {
 		return step, nil
 	}
-	object, entries := authority.object, map[string][]byte(nil)
+	object, entries := authority, map[string][]byte(nil)
 	switch a := p.Authority; step {
 	case Issue:
-		object = servers.object
+		object = servers
 		entries, err = a.Issue(k.Settings.Names, k.Settings.Lifetime, now)
 	case Succeed:
 		if a, err = a.Successor(now); err == nil {
@@ -169,7 +156,7 @@ func (k Keeper) once(ctx context.Context, now time.Time, next func(*Present) (St
 		entries, err = a.Alone().Entries()
 	}
 	if err == nil {
-		err = k.update(ctx, object, entries)
+		err = k.Kubernetes.UpdateSecret(ctx, object, entries)
 	}
 	if err != nil {
 		return step, err
@@ -188,33 +175,12 @@ func (k Keeper) present(ctx context.Context, authority, servers *corev1.Secret) 
 	if len(p.Authority.Former) == 0 || len(p.Chain) == 0 {
 		return p, nil // nobody asks whether it is in use
 	}
-	set, err := k.Release.StatefulSet(ctx)
-	if err != nil {
-		return p, err
+	reports, err := k.Kubernetes.Certificates(ctx)
+	p.InUse = true
+	for _, report := range reports {
+		p.InUse = p.InUse && report.Serves(p.Chain[0])
 	}
-	pods, err := k.Release.Pods(ctx)
-	if err != nil {
-		return p, err
-	}
-	claims, err := k.Release.Claims(ctx, k.ReplicasLimit)
-	p.InUse = inUse(p.Chain[0].SerialNumber.Text(16), set.Replicas, pods, claims)
 	return p, err
-}
-
-// inUse reports whether all servers are there and use a certificate on all ports.
-func inUse(serial string, replicas int, pods []kube.Pod, claims []kube.Claim) bool {
-	using := 0
-	for _, pod := range pods {
-		i := slices.IndexFunc(claims, func(c kube.Claim) bool { return c.Certificates.Pod == pod.UID })
-		if i < 0 || len(claims[i].Certificates.Ports) == 0 {
-			return false
-		}
-		if slices.ContainsFunc(claims[i].Certificates.Ports, func(p certs.Port) bool { return p.Serial != serial }) {
-			return false
-		}
-		using++
-	}
-	return using >= replicas
 }
 
 func (k Keeper) parse(secret *corev1.Secret) (Authority, error) {
@@ -225,45 +191,10 @@ func (k Keeper) parse(secret *corev1.Secret) (Authority, error) {
 	return a, nil
 }
 
-// found is a Secret, or none.
-type found struct {
-	object *corev1.Secret
-	err    error
-}
-
-func (k Keeper) get(ctx context.Context, name string) found {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	secret, err := k.API.CoreV1().Secrets(k.Namespace).Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		return found{}
-	case err != nil:
-		return found{err: fmt.Errorf("reading secret %s: %w", name, err)}
+// secrets returns nil for a Secret that does not exist.
+func (k Keeper) secrets(ctx context.Context) (authority, servers *corev1.Secret, err error) {
+	if authority, err = k.Kubernetes.Secret(ctx, k.Authority); err == nil {
+		servers, err = k.Kubernetes.Secret(ctx, k.Servers)
 	}
-	return found{object: secret}
-}
-
-func (k Keeper) create(ctx context.Context, name string, entries map[string][]byte) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	_, err := k.API.CoreV1().Secrets(k.Namespace).Create(ctx, &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app.kubernetes.io/managed-by": "shepherd"}},
-		Type:       corev1.SecretTypeTLS, Data: entries,
-	}, metav1.CreateOptions{})
-	if err != nil {
-		return fmt.Errorf("creating secret %s: %w", name, err)
-	}
-	return nil
-}
-
-func (k Keeper) update(ctx context.Context, secret *corev1.Secret, entries map[string][]byte) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	secret = secret.DeepCopy()
-	secret.Data = entries
-	if _, err := k.API.CoreV1().Secrets(k.Namespace).Update(ctx, secret, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("updating secret %s: %w", secret.Name, err)
-	}
-	return nil
+	return authority, servers, err
 }

@@ -17,38 +17,32 @@ import (
 
 // release is a release of pods whose servers all use one certificate.
 type release struct {
+	*kube.Client
+	api            *fake.Clientset
 	pods, replicas int
 	serial         string
 }
 
-func (r *release) StatefulSet(context.Context) (kube.StatefulSet, error) {
-	return kube.StatefulSet{Replicas: r.replicas}, nil
-}
-
-func (r *release) Pods(context.Context) (pods []kube.Pod, err error) {
-	for i := range r.pods {
-		pods = append(pods, kube.Pod{UID: string(rune('a' + i))})
+func (r *release) Certificates(context.Context) (map[string]certs.Report, error) {
+	reports := map[string]certs.Report{}
+	for i := range r.replicas {
+		reports[r.Names().Pod(i)] = certs.Report{}
 	}
-	return pods, nil
-}
-
-func (r *release) Claims(context.Context, int) (claims []kube.Claim, err error) {
 	for i := range r.pods {
-		claims = append(claims, kube.Claim{Certificates: certs.Report{Pod: string(rune('a' + i)), Ports: []certs.Port{{Port: 6334, Serial: r.serial}}}})
+		reports[r.Names().Pod(i)] = certs.Report{Ports: []certs.Port{{Port: 6334, Serial: r.serial}}}
 	}
-	return claims, nil
+	return reports, nil
 }
 
 func newKeeper(r *release) Keeper {
-	return Keeper{
-		API: fake.NewClientset(), Namespace: "search", Authority: "q-authority", Servers: "q-tls", Cluster: "search/q", Settings: settings,
-		Release: r, ReplicasLimit: 100, Log: slog.New(slog.DiscardHandler),
-	}
+	r.api = fake.NewClientset()
+	r.Client = kube.New(r.api, kube.Names{Namespace: "search"})
+	return Keeper{Kubernetes: r, Authority: "q-authority", Servers: "q-tls", Cluster: "search/q", Settings: settings, Log: slog.New(slog.DiscardHandler)}
 }
 
 func (k Keeper) entries(t *testing.T, name string) map[string][]byte {
 	t.Helper()
-	secret, err := k.API.CoreV1().Secrets(k.Namespace).Get(t.Context(), name, metav1.GetOptions{})
+	secret, err := k.Kubernetes.Secret(t.Context(), name)
 	require.NoError(t, err)
 	return secret.Data
 }
@@ -62,7 +56,8 @@ func (k Keeper) serial(t *testing.T) string {
 
 func TestCreate(t *testing.T) {
 	t.Parallel()
-	k := newKeeper(nil)
+	r := &release{}
+	k := newKeeper(r)
 	created, err := k.Create(t.Context())
 	require.NoError(t, err)
 	assert.True(t, created)
@@ -74,7 +69,7 @@ func TestCreate(t *testing.T) {
 	assert.False(t, created)
 	assert.Equal(t, first, k.entries(t, k.Servers), "an upgrade changes nothing")
 
-	secrets := k.API.CoreV1().Secrets(k.Namespace)
+	secrets := r.api.CoreV1().Secrets("search")
 	require.NoError(t, secrets.Delete(t.Context(), k.Servers, metav1.DeleteOptions{}))
 	authority := k.entries(t, k.Authority)
 	_, err = k.Create(t.Context())

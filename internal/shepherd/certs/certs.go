@@ -4,8 +4,10 @@
 package certs
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/hex"
 	"encoding/pem"
 	"fmt"
 	"os"
@@ -23,16 +25,28 @@ type Files struct {
 
 // Read returns an error if the key does not belong to the certificate, which can happen while the files are replaced.
 func Read(chain, key, authorities string) (Files, error) {
-	var f Files
-	var err error
-	if f.Pair, err = tls.LoadX509KeyPair(chain, key); err != nil {
-		return f, fmt.Errorf("reading the certificate: %w", err)
+	var texts [3][]byte
+	for i, file := range []string{chain, key, authorities} {
+		var err error
+		if texts[i], err = os.ReadFile(file); err != nil {
+			return Files{}, fmt.Errorf("reading the certificate: %w", err)
+		}
+	}
+	return ParseFiles(texts[0], texts[1], texts[2])
+}
+
+// ParseFiles is Read for PEM texts.
+func ParseFiles(chain, key, authorities []byte) (f Files, err error) {
+	if f.Pair, err = tls.X509KeyPair(chain, key); err != nil {
+		return Files{}, fmt.Errorf("reading the certificate: %w", err)
 	}
 	if f.Chain, err = x509.ParseCertificates(slices.Concat(f.Pair.Certificate...)); err != nil {
-		return f, fmt.Errorf("reading the certificate: %w", err)
+		return Files{}, fmt.Errorf("reading the certificate: %w", err)
 	}
-	f.Authorities, err = ReadFile(authorities)
-	return f, err
+	if f.Authorities, err = Parse(authorities); err != nil {
+		return Files{}, err
+	}
+	return f, nil
 }
 
 // ReadFile returns the certificates of a file in their order.
@@ -64,6 +78,26 @@ func Parse(text []byte) ([]*x509.Certificate, error) {
 	return list, nil
 }
 
+// Encode is the inverse of Parse.
+func Encode(list []*x509.Certificate) []byte {
+	var text []byte
+	for _, certificate := range list {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})...)
+	}
+	return text
+}
+
+// Fingerprints identifies each authority by its subject and key, as Qdrant does. An authority that was renewed with the
+// same key keeps its fingerprint.
+func Fingerprints(authorities []*x509.Certificate) []string {
+	var list []string
+	for _, a := range authorities {
+		sum := sha256.Sum256(slices.Concat(a.RawSubject, a.RawSubjectPublicKeyInfo))
+		list = append(list, hex.EncodeToString(sum[:12]))
+	}
+	return list
+}
+
 // Unfit returns why a server that starts with these files could not work, or "". host is the name by which clients and
 // peers know it. With peers, they are its clients.
 func (f Files) Unfit(host string, peers bool, now time.Time) string {
@@ -77,17 +111,17 @@ func (f Files) Unfit(host string, peers bool, now time.Time) string {
 		return "it is not for the name " + host
 	case peers && len(certificate.ExtKeyUsage) > 0 && !slices.Contains(certificate.ExtKeyUsage, x509.ExtKeyUsageClientAuth) && !slices.Contains(certificate.ExtKeyUsage, x509.ExtKeyUsageAny):
 		return "it is not for clients (clientAuth), and peers are clients of each other"
-	case !slices.ContainsFunc(f.Authorities, func(a *x509.Certificate) bool { return signed(a, f.Chain, now) }):
+	case len(f.Authorities) == 0:
+		return "its Secret has no authority, as with ACME; peers need a private authority, because they authenticate each other as clients"
+	case len(Signers(f.Authorities, f.Chain, now)) == 0:
 		return "no authority of the same Secret has signed it"
 	}
 	return ""
 }
 
-// Succeeds reports whether every process that accepts the certificate in use also accepts the one in the files, because
-// the same authority has signed both. Otherwise a server that restarts could no longer talk to the others, which read
-// the authorities only at their start.
-func (f Files) Succeeds(served []*x509.Certificate, now time.Time) bool {
-	return slices.ContainsFunc(f.Authorities, func(a *x509.Certificate) bool { return signed(a, f.Chain, now) && signed(a, served, now) })
+// Signers returns the fingerprints of the authorities that have signed a chain.
+func Signers(authorities, chain []*x509.Certificate, now time.Time) []string {
+	return Fingerprints(slices.DeleteFunc(slices.Clone(authorities), func(a *x509.Certificate) bool { return !signed(a, chain, now) }))
 }
 
 // signed reports whether an authority has signed a chain. A certificate that has expired counts as it was before.

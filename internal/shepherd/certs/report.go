@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -16,7 +17,9 @@ type Report struct {
 	// Pod is the UID of the pod.
 	Pod   string `json:"pod"`
 	Ports []Port `json:"ports"`
-	// Restart: the server must restart to use a renewed certificate, and it can.
+	// Trusts has the fingerprints of the authorities that the server accepts from its peers.
+	Trusts []string `json:"trusts,omitempty"`
+	// Restart: the server must restart to use a renewed certificate or to trust a new authority, and it can.
 	Restart bool `json:"restart,omitempty"`
 	// Problem says why the certificate in the files cannot replace the one in use.
 	Problem string `json:"problem,omitempty"`
@@ -45,6 +48,12 @@ func ParseReport(text string) Report {
 func (r Report) String() string {
 	text, _ := json.Marshal(r) // it has only texts, numbers and times
 	return string(text)
+}
+
+// Serves reports whether all ports use a certificate. It is false for a server that has reported nothing.
+func (r Report) Serves(certificate *x509.Certificate) bool {
+	other := func(p Port) bool { return p.Serial != certificate.SerialNumber.Text(16) || p.Outdated }
+	return len(r.Ports) > 0 && !slices.ContainsFunc(r.Ports, other)
 }
 
 // Describe returns what a port that uses this chain has to report.

@@ -9,14 +9,20 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/authority"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/trust"
 )
 
-// tlsSettings configure shepherd's own certificate authority.
+// tlsSettings configure shepherd's own certificate authority, or the way from another issuer to the servers.
 type tlsSettings struct {
 	authoritySecret, secret string
 	names                   []string
 	lifetime, renewBefore   time.Duration
 	rotation                authority.Rotation
+
+	source, trustConfigMap string
+	entries                trust.Entries
+	clientDelay            time.Duration
 }
 
 func (t *tlsSettings) define(f *flags) {
@@ -27,14 +33,35 @@ func (t *tlsSettings) define(f *flags) {
 	f.duration(&t.renewBefore, "tls-renew-before", 30*24*time.Hour, "how long before its end a certificate is renewed")
 }
 
-// keeper returns what creates and renews the certificates. To create them, it needs no release.
-func (s *settings) keeper(release authority.Release) (authority.Keeper, error) {
-	api, err := s.process.Connect()
+// keeper returns what creates and renews the certificates.
+func (s *settings) keeper(client *kube.Client) authority.Keeper {
 	return authority.Keeper{
-		API: api, Namespace: s.namespace, Authority: s.tls.authoritySecret, Servers: s.tls.secret, Cluster: s.statefulSet,
+		Kubernetes: client, Authority: s.tls.authoritySecret, Servers: s.tls.secret, Cluster: s.statefulSet, Log: s.log,
 		Settings: authority.Settings{Names: s.tls.names, Lifetime: s.tls.lifetime, RenewBefore: s.tls.renewBefore},
-		Release:  release, ReplicasLimit: s.replicasLimit, Log: s.log,
-	}, err
+	}
+}
+
+func (f *flags) trustConfigMap() {
+	f.StringVar(&f.settings.tls.trustConfigMap, "trust-configmap", "", "ConfigMap with the authorities for clients")
+}
+
+func (f *flags) publishing() {
+	t := &f.settings.tls
+	f.trustConfigMap()
+	f.StringVar(&t.source, "issuer-secret", "", "Secret of an external issuer, which --tls-secret follows step by step")
+	f.StringVar(&t.entries.Chain, "tls-cert-entry", "tls.crt", "entry of both Secrets with the certificate chain")
+	f.StringVar(&t.entries.Key, "tls-key-entry", "tls.key", "entry with the private key")
+	f.StringVar(&t.entries.Authorities, "tls-ca-entry", "ca.crt", "entry with the authorities")
+	f.BoolVar(&f.settings.tlsPeers, "tls-peers", false, "peers use TLS between each other")
+	f.duration(&t.clientDelay, "tls-client-delay", 10*time.Minute, "time that clients have to read a new authority before a server uses it")
+}
+
+func (s *settings) publisher(client *kube.Client, events *kube.Recorder) trust.Publisher {
+	return trust.Publisher{
+		Kubernetes: client, Source: s.tls.source, Live: s.tls.secret, ConfigMap: s.tls.trustConfigMap, Entries: s.tls.entries,
+		Settings: trust.Settings{Domain: s.domain, Peers: s.tlsPeers, ClientDelay: s.tls.clientDelay},
+		Event:    events.Event, Log: s.log,
+	}
 }
 
 func generateCertificateCommand(b builder) *cobra.Command {
@@ -52,11 +79,11 @@ func generateCertificateCommand(b builder) *cobra.Command {
 }
 
 func runGenerateCertificate(ctx context.Context, s *settings, _ []string) error {
-	keeper, err := s.keeper(nil)
+	client, err := s.kube()
 	if err != nil {
 		return err
 	}
-	created, err := keeper.Create(ctx)
+	created, err := s.keeper(client).Create(ctx)
 	if err != nil {
 		return err
 	}
@@ -89,11 +116,7 @@ func rotateCertificatesCommand(b builder) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		keeper, err := s.keeper(client)
-		if err != nil {
-			return err
-		}
-		if err := keeper.Rotate(ctx, s.tls.rotation); err != nil {
+		if err := s.keeper(client).Rotate(ctx, s.tls.rotation); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(s.process.Out, "secret %s has a new certificate; the servers restart one by one to use it: see shepherd certificates\n", s.tls.secret)

@@ -12,12 +12,14 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/trust"
 )
 
 func certificatesCommand(b builder) *cobra.Command {
 	define := func(f *flags) {
 		f.kubernetes()
 		f.must(&f.settings.statefulSet, "statefulset", "name of the StatefulSet")
+		f.trustConfigMap()
 		f.output()
 	}
 	cmd := b.command("certificates", "Show which certificates the servers use, and until when", commandline.Arguments(0, 0), define, runCertificates)
@@ -37,10 +39,17 @@ func runCertificates(ctx context.Context, s *settings, _ []string) error {
 	if err != nil {
 		return err
 	}
-	list := podCertificates{}
+	list := podCertificates{Pods: []podCertificate{}}
+	if s.tls.trustConfigMap != "" {
+		data, err := client.ConfigMap(ctx, s.tls.trustConfigMap)
+		if err != nil {
+			return err
+		}
+		list.Pending = data[trust.EntryPending]
+	}
 	for _, claim := range claims {
 		if len(claim.Certificates.Ports) > 0 {
-			list = append(list, podCertificate{Name: client.Names().Pod(claim.Ordinal), Report: claim.Certificates})
+			list.Pods = append(list.Pods, podCertificate{Name: client.Names().Pod(claim.Ordinal), Report: claim.Certificates})
 		}
 	}
 	return s.show(list)
@@ -51,17 +60,24 @@ type podCertificate struct {
 	certs.Report
 }
 
-type podCertificates []podCertificate
+type podCertificates struct {
+	Pods []podCertificate `json:"pods"`
+	// Pending says why the pods lag behind the issuer.
+	Pending string `json:"pending,omitempty"`
+}
 
 // Text returns a table, and below it what keeps renewed certificates from being used.
 func (l podCertificates) Text() string {
-	if len(l) == 0 {
-		return "The servers have no certificates: tls.enabled is off, or they have just started.\n"
-	}
 	var text, problems strings.Builder
+	if l.Pending != "" {
+		fmt.Fprintf(&problems, "Pending: %s\n", strings.Map(visible, l.Pending))
+	}
+	if len(l.Pods) == 0 {
+		return cmp.Or(problems.String(), "The servers have no certificates: tls.mode is none, or they have just started.\n")
+	}
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "POD\tPORT\tEXPIRES\tSERIAL\tISSUER\tRENEWED")
-	for _, pod := range l {
+	for _, pod := range l.Pods {
 		for _, port := range pod.Ports {
 			renewed := "-"
 			if port.Outdated {

@@ -7,14 +7,12 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 )
 
 const (
@@ -53,7 +51,8 @@ func (s *settings) peersBeforeKeys(ownPod string) (*peers, error) {
 	if ownPod != "" {
 		transport.dial = throughLoopback(s.process.Dial, net.JoinHostPort(ownPod+"."+s.domain, restPort))
 	}
-	if err := transport.load(); err != nil {
+	// In a new release, tend itself fills the Secret from which its file comes.
+	if err := transport.load(); err != nil && s.tls.source == "" {
 		return nil, err
 	}
 	keys, err := s.keys()
@@ -105,33 +104,21 @@ type transport struct {
 	changed time.Time
 	checked time.Time
 	current *http.Transport
-	// trusted is the text of the file, former what it was before the last change, until formerUntil.
-	trusted, former []byte
-	formerUntil     time.Time
-}
-
-// formerFor is how long authorities stay trusted after all in the file were replaced. When certificate and authority are
-// replaced together, the servers go on with the old certificate for a while. If shepherd trusted the new authority alone,
-// no pod would be ready until then.
-const formerFor = 24 * time.Hour
-
-// share reports whether two texts have a certificate in common. Then an authority was added, or one was taken out on
-// purpose.
-func share(before, after []byte) bool {
-	former, _ := certs.Parse(before)
-	now, _ := certs.Parse(after)
-	return slices.ContainsFunc(now, func(c *x509.Certificate) bool { return slices.ContainsFunc(former, c.Equal) })
 }
 
 // RoundTrip sends a request over the current transport.
 func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	t.mu.Lock()
-	if t.caFile != "" && time.Since(t.checked) > 10*time.Second {
-		// A file that is being replaced may be missing for a moment: the previous authorities stay.
-		_ = t.loadLocked()
+	var err error
+	if t.current == nil || t.caFile != "" && time.Since(t.checked) > 10*time.Second {
+		err = t.loadLocked()
 	}
 	current := t.current
 	t.mu.Unlock()
+	// A file that is being replaced may be missing for a moment: the previous authorities stay.
+	if current == nil {
+		return nil, err
+	}
 	return current.RoundTrip(request)
 }
 
@@ -149,8 +136,7 @@ func (t *transport) loadLocked() error {
 		if err != nil {
 			return fmt.Errorf("reading the certificate authorities: %w", err)
 		}
-		over := t.former != nil && time.Now().After(t.formerUntil)
-		if t.current != nil && info.ModTime().Equal(t.changed) && !over {
+		if t.current != nil && info.ModTime().Equal(t.changed) {
 			return nil
 		}
 		text, err := os.ReadFile(t.caFile)
@@ -162,14 +148,6 @@ func (t *transport) loadLocked() error {
 			return fmt.Errorf("reading the certificate authorities: %s contains no certificate", t.caFile)
 		}
 		t.changed = info.ModTime()
-		if over {
-			t.former = nil
-		}
-		if t.trusted != nil && !share(t.trusted, text) {
-			t.former, t.formerUntil = t.trusted, time.Now().Add(formerFor)
-		}
-		t.trusted = text
-		roots.AppendCertsFromPEM(t.former)
 	}
 	before := t.current
 	t.current = newTransport(roots, t.dial)

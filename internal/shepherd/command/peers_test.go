@@ -104,36 +104,13 @@ func TestARenewedAuthorityIsRead(t *testing.T) {
 	transport.mu.Unlock()
 	require.NoError(t, get())
 
-	// Now another authority is in the file, and the server goes on with the certificate of the old one.
-	require.NoError(t, os.WriteFile(caFile, certificatetest.NewAuthority(t).PEM, 0o600))
-	require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(2*time.Second)))
-	for _, late := range []bool{false, true} {
-		transport.mu.Lock()
-		transport.checked = time.Now().Add(-time.Minute)
-		if late {
-			transport.formerUntil = time.Now()
-		}
-		transport.mu.Unlock()
-		if late {
-			require.ErrorContains(t, get(), "unknown authority", "the old one is not trusted for ever")
-		} else {
-			require.NoError(t, get(), "the old authority stays trusted for a while")
-		}
-	}
-	require.NoError(t, os.WriteFile(caFile, authority, 0o600))
-	require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(3*time.Second)))
-	transport.mu.Lock()
-	transport.checked = time.Now().Add(-time.Minute)
-	transport.mu.Unlock()
-	require.NoError(t, get())
-
 	// An authority that is taken out on purpose is not trusted any longer.
 	next := certificatetest.NewAuthority(t).PEM
 	for i, content := range [][]byte{append(slices.Clone(next), authority...), next} {
 		require.NoError(t, os.WriteFile(caFile, content, 0o600))
 		require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(time.Duration(4+i)*time.Second)))
 		transport.mu.Lock()
-		transport.checked, transport.formerUntil = time.Now().Add(-time.Minute), time.Now()
+		transport.checked = time.Now().Add(-time.Minute)
 		transport.mu.Unlock()
 		if i == 0 {
 			require.NoError(t, get())

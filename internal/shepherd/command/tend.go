@@ -32,6 +32,7 @@ func tendCommand(b builder) *cobra.Command {
 		f.IntVar(&s.maxConcurrentTransfers, "max-concurrent-transfers", 1, "number of shard transfers in progress at the same time")
 		f.StringVar(&s.transferMethod, "transfer-method", "", "stream_records, snapshot or wal_delta (default: the server decides)")
 		s.tls.define(f)
+		f.publishing()
 		f.BoolVar(&s.dryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
 	}
 	return b.command("tend", "Drain, repair and balance the whole cluster (one leader at a time)", commandline.Arguments(0, 0), define, runTend)
@@ -53,10 +54,6 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 	if err != nil {
 		return err
 	}
-	keeper, err := s.keeper(client)
-	if err != nil {
-		return err
-	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	group, running := errgroup.WithContext(ctx)
@@ -65,11 +62,17 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 	group.Go(func() error {
 		return client.Lead(running, s.pod, kube.DefaultLeaderTiming, func(ctx context.Context) error {
 			s.log.Info("leading", "pod", s.pod)
+			events := client.Recorder("shepherd")
+			defer events.Close()
 			leading, ctx := errgroup.WithContext(ctx)
 			if s.tls.authoritySecret != "" && !s.dryRun {
-				leading.Go(func() error { return keeper.Run(ctx) })
+				leading.Go(func() error { return s.keeper(client).Run(ctx) })
 			}
-			leading.Go(func() error { return s.tend(ctx, client, peers, planning, registry, pulse) })
+			// Also in a dry run: no server starts without it.
+			if s.tls.trustConfigMap != "" {
+				leading.Go(func() error { return s.publisher(client, events).Run(ctx, registry) })
+			}
+			leading.Go(func() error { return s.tend(ctx, client, events, peers, planning, registry, pulse) })
 			return leading.Wait()
 		})
 	})
@@ -77,13 +80,11 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 }
 
 // tend runs as the leader until its context ends, which happens when the Lease is lost.
-func (s *settings) tend(ctx context.Context, client *kube.Client, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
+func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
 	cache, err := client.Watch(ctx)
 	if err != nil {
 		return err
 	}
-	events := client.Recorder("shepherd")
-	defer events.Close()
 	return tend.Run(ctx, tend.Options{
 		Kubernetes: cache,
 		Store:      client,

@@ -11,11 +11,21 @@ import (
 
 // State reads the state ConfigMap.
 func (c *Client) State(ctx context.Context) (map[string]string, error) {
+	return c.ConfigMap(ctx, c.names.State)
+}
+
+// UpdateState is UpdateConfigMap for the state ConfigMap.
+func (c *Client) UpdateState(ctx context.Context, change func(data map[string]string)) error {
+	return c.UpdateConfigMap(ctx, c.names.State, change)
+}
+
+// ConfigMap reads the data of a ConfigMap.
+func (c *Client) ConfigMap(ctx context.Context, name string) (map[string]string, error) {
 	ctx, cancel := bounded(ctx)
 	defer cancel()
-	object, err := c.api.CoreV1().ConfigMaps(c.names.Namespace).Get(ctx, c.names.State, metav1.GetOptions{})
+	object, err := c.api.CoreV1().ConfigMaps(c.names.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("reading configmap %s: %w", c.names.State, err)
+		return nil, fmt.Errorf("reading configmap %s: %w", name, err)
 	}
 	if object.Data == nil {
 		return map[string]string{}, nil
@@ -23,14 +33,14 @@ func (c *Client) State(ctx context.Context) (map[string]string, error) {
 	return object.Data, nil
 }
 
-// UpdateState calls change with the data of the state ConfigMap and writes the result. It repeats that if someone
+// UpdateConfigMap calls change with the data of a ConfigMap and writes the result. It repeats that if someone
 // else has written in between. It writes nothing if change changes nothing.
-func (c *Client) UpdateState(ctx context.Context, change func(data map[string]string)) error {
+func (c *Client) UpdateConfigMap(ctx context.Context, name string, change func(data map[string]string)) error {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		ctx, cancel := bounded(ctx)
 		defer cancel()
 		configMaps := c.api.CoreV1().ConfigMaps(c.names.Namespace)
-		object, err := configMaps.Get(ctx, c.names.State, metav1.GetOptions{})
+		object, err := configMaps.Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
 			return err
 		}
@@ -46,7 +56,7 @@ func (c *Client) UpdateState(ctx context.Context, change func(data map[string]st
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("updating configmap %s: %w", c.names.State, err)
+		return fmt.Errorf("updating configmap %s: %w", name, err)
 	}
 	return nil
 }

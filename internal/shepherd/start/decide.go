@@ -2,6 +2,7 @@ package start
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -46,6 +47,12 @@ var table = []row{
 	{
 		name: "the version of the server", when: []condition{wrongServer}, then: WaitVersion,
 		why: func(s Situation) string { return s.WrongVersion },
+	},
+	{
+		name: "own state with another scheme", when: []condition{state, otherScheme}, then: WaitScheme,
+		why: func(s Situation) string {
+			return fmt.Sprintf("the peers know this one as %s and could not reach it at %s, because TLS between peers cannot change: set tls.mode and tls.p2p back, and move the data to a new release", s.Volume.State.URI, s.URI)
+		},
 	},
 	{
 		name: "own state, and the API server has been away for long", when: []condition{state, awayForLong, not(older), not(foreign)}, then: Start, confirm: true,
@@ -226,6 +233,11 @@ func survivor(s Situation) bool {
 
 func foreign(s Situation) bool {
 	return s.Claim.Marked() && s.Claim.Peer != kube.Founding && s.Claim.Peer != s.Volume.State.Peer
+}
+
+func otherScheme(s Situation) bool {
+	stored := s.Volume.State.URI
+	return stored != "" && strings.HasPrefix(stored, "https:") != strings.HasPrefix(s.URI, "https:")
 }
 
 // cutShort reports whether a founding was announced and then interrupted. The note on the volume proves that it is

@@ -73,6 +73,7 @@ func everySituation(yield func(Situation)) {
 	yield(Situation{Claim: kube.Claim{Name: "c", Held: true}, Corrupt: "raft_state.json is no JSON", Keyless: "it is empty", WrongVersion: "it is too old"})
 	yield(Situation{Keyless: "it is empty", WrongVersion: "it is too old"})
 	yield(Situation{WrongVersion: "it is too old"})
+	yield(Situation{API: AwayForLong, URI: "https://q-0:6335", Volume: Volume{State: State{Exists: true, Peer: own, URI: "http://q-0:6335"}}})
 }
 
 // TestDecideEverySituation holds each decision against what must never happen and what must always, said without the
@@ -155,7 +156,7 @@ func TestDecideEverySituation(t *testing.T) {
 			ok(d.URI == "" && d.Bootstrap == "" && !d.Confirm, "a wait starts nothing")
 		}
 	})
-	for _, v := range []Verdict{Found, Join, Start, SetAside, WaitLostVolume, WaitOldVolume, WaitEmptied, WaitPeers, WaitFirst, WaitUnreadable, WaitKubernetes, WaitHold, WaitKey, WaitVersion, Reinit, WaitSurvivor} {
+	for _, v := range []Verdict{Found, Join, Start, SetAside, WaitLostVolume, WaitOldVolume, WaitEmptied, WaitPeers, WaitFirst, WaitUnreadable, WaitKubernetes, WaitHold, WaitKey, WaitVersion, WaitScheme, Reinit, WaitSurvivor} {
 		assert.NotZero(t, seen[v], v)
 	}
 }
@@ -236,6 +237,7 @@ func TestDecide(t *testing.T) {
 		{name: "API away for long, no state", in: Situation{API: AwayForLong}, want: WaitKubernetes},
 		{name: "API refuses, own state", in: Situation{API: Denied, APIWhy: "403", Volume: volume}, want: WaitKubernetes, why: "denies this pod access (403)"},
 		{name: "own claim unreadable, own state", in: Situation{API: Garbled, APIWhy: "no peer id", Volume: volume}, want: WaitUnreadable, why: "no peer id: correct the annotation"},
+		{name: "TLS was turned off", in: cluster(Situation{Volume: Volume{State: State{Exists: true, Peer: own, URI: "https://stored:6335"}, Starts: 5}, Claim: claim, Listed: true}), want: WaitScheme, why: "set tls.mode and tls.p2p back"},
 		{name: "a server without a key", in: cluster(Situation{Volume: volume, Claim: claim, Listed: true, Keyless: "/keys/api-key is empty"}), want: WaitKey, why: "write a key into the Secret"},
 		{name: "API away for long, and an older server", in: Situation{API: AwayForLong, Volume: volume, WrongVersion: "it is too old"}, want: WaitVersion, why: "it is too old"},
 		{name: "unreadable volume", in: Situation{Corrupt: "no JSON", API: AwayForLong, Volume: volume}, want: WaitUnreadable},

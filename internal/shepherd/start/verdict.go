@@ -29,6 +29,7 @@ const (
 	WaitHold       Verdict = "wait-hold"        // a person wants no server on the volume
 	WaitVersion    Verdict = "wait-version"     // the version of the server does not fit the data, the other peers, or shepherd
 	WaitKey        Verdict = "wait-key"         // the API key is empty, so the server would accept every request
+	WaitScheme     Verdict = "wait-scheme"      // the peers know each other by http and the server would use https, or the reverse
 	WaitKubernetes Verdict = "wait-kubernetes"  // the API server does not answer or denies access
 )
 

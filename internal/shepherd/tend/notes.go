@@ -54,7 +54,7 @@ const (
 const slowStart = 5 * time.Minute
 
 // needPeople are the verdicts that never end by themselves.
-var needPeople = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitKey}
+var needPeople = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.
 func waitingPods(f Facts, now time.Time) []Note {

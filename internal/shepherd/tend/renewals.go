@@ -18,7 +18,7 @@ func renewals(f Facts, p topology.Picture) []Task {
 	for _, claim := range f.Claims {
 		pod, running := f.pod(claim.Ordinal)
 		if running && claim.Certificates.Restart && claim.Certificates.Pod == pod.UID {
-			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that its server uses the renewed certificate", pod.Name)}}
+			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that its server reads the new certificates", pod.Name)}}
 		}
 	}
 	return nil

@@ -2,9 +2,15 @@ package watch
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io/fs"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
@@ -46,7 +52,7 @@ func (w *watcher) tellCertificates(ctx context.Context) {
 		return
 	}
 	w.certificates.looked = time.Now()
-	report, err := c.report(ctx, time.Now())
+	report, err := c.report(ctx, w.options.Shared, time.Now())
 	if err != nil {
 		w.complain("certificates", err) // the server does not run, or the files are being replaced
 		return
@@ -74,7 +80,7 @@ func (w *watcher) tellCertificates(ctx context.Context) {
 }
 
 // report compares the certificates of all ports with the files.
-func (c Certificates) report(ctx context.Context, now time.Time) (certs.Report, error) {
+func (c Certificates) report(ctx context.Context, shared string, now time.Time) (certs.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, DefaultAskTimeout)
 	defer cancel()
 	var r certs.Report
@@ -82,22 +88,47 @@ func (c Certificates) report(ctx context.Context, now time.Time) (certs.Report, 
 	if err != nil {
 		return r, err
 	}
-	succeeds := true
+	if r.Trusts, err = c.trusted(shared); err != nil {
+		return r, err
+	}
 	for _, port := range c.Ports {
 		served, err := files.Served(ctx, c.Dial, net.JoinHostPort("localhost", strconv.Itoa(port)))
 		if err != nil {
 			return r, err
 		}
 		r.Ports = append(r.Ports, files.Describe(port, served))
-		succeeds = succeeds && files.Succeeds(served, now)
 	}
 	old := func(p certs.Port) bool { return p.Outdated && p.Port != restPort }
-	if !slices.ContainsFunc(r.Ports, old) {
+	if !slices.ContainsFunc(r.Ports, old) && len(r.Trusts) == len(files.Authorities) {
 		return r, nil
 	}
-	if r.Problem = files.Unfit(c.Host, slices.Contains(c.Ports, peerPort), now); r.Problem == "" && !succeeds {
-		r.Problem = "another authority has signed it, which the other servers do not know yet"
-	}
+	r.Problem = files.Unfit(c.Host, slices.Contains(c.Ports, peerPort), now)
 	r.Restart = c.Restart && r.Problem == ""
 	return r, nil
+}
+
+// trustedFile in the shared directory outlives a restart of the sidecar.
+const trustedFile = "authorities"
+
+// trusted returns the fingerprints of the authorities that the server surely trusts: those that the pod has had ever
+// since the first call, which comes before the server starts. Only connections between peers need them at the start.
+func (c Certificates) trusted(shared string) ([]string, error) {
+	authorities, err := certs.ReadFile(c.Authorities)
+	if err != nil {
+		return nil, err
+	}
+	list, file := certs.Fingerprints(authorities), filepath.Join(shared, trustedFile)
+	if !slices.Contains(c.Ports, peerPort) {
+		return list, nil
+	}
+	before, err := os.ReadFile(file)
+	if !errors.Is(err, fs.ErrNotExist) {
+		list = slices.DeleteFunc(list, func(authority string) bool { return !strings.Contains(string(before), authority) })
+	}
+	if text := strings.Join(list, "\n"); text != string(before) {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			return nil, fmt.Errorf("noting the authorities of the server: %w", err)
+		}
+	}
+	return list, nil
 }

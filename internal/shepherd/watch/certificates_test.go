@@ -40,8 +40,9 @@ func TestRenewedCertificates(t *testing.T) {
 		"renewed after the old one has expired":      {served: expired, files: renewed, restart: true},
 		"only the REST API has the old one":          {served: renewed, files: renewed, rest: first},
 		"the REST API has the new one already":       {served: first, files: renewed, rest: renewed, restart: true},
-		"another authority":                          {served: first, files: other.Issue(t, x509.Certificate{DNSNames: []string{host}}), problem: "another authority"},
-		"another authority, and both are trusted":    {served: first, files: both(other.Issue(t, x509.Certificate{DNSNames: []string{host}})), problem: "another authority"},
+		"a new authority":                            {served: first, files: both(first), restart: true},
+		"a new authority, and peers use no TLS":      {served: first, files: both(first), ports: []int{6333, 6334}},
+		"an old authority was dropped":               {served: both(first), files: first},
 		"the same authority, and another is trusted": {served: first, files: both(renewed), restart: true},
 		"another name":                               {served: first, files: authority.Issue(t, x509.Certificate{DNSNames: []string{"example.org"}}), problem: "not for the name " + host},
 		"for servers alone":                          {served: first, files: authority.Issue(t, x509.Certificate{DNSNames: []string{host}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}), problem: "clientAuth"},
@@ -57,7 +58,6 @@ func TestRenewedCertificates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			directory := t.TempDir()
-			test.files.Write(t, directory)
 			c := Certificates{
 				Chain: filepath.Join(directory, "tls.crt"), Key: filepath.Join(directory, "tls.key"), Authorities: filepath.Join(directory, "ca.crt"),
 				Ports: []int{6333, 6334, 6335}, Host: host, Restart: true,
@@ -78,8 +78,12 @@ func TestRenewedCertificates(t *testing.T) {
 			if test.ports != nil {
 				c.Ports = test.ports
 			}
+			test.served.Write(t, directory)
+			_, err := c.trusted(directory) // as before the start of the server
+			require.NoError(t, err)
+			test.files.Write(t, directory)
 
-			report, err := c.report(t.Context(), time.Now())
+			report, err := c.report(t.Context(), directory, time.Now())
 
 			require.NoError(t, err)
 			assert.Equal(t, test.restart, report.Restart)
@@ -88,11 +92,11 @@ func TestRenewedCertificates(t *testing.T) {
 			assert.Len(t, report.Ports, len(c.Ports))
 
 			c.Restart = false
-			report, err = c.report(t.Context(), time.Now())
+			report, err = c.report(t.Context(), directory, time.Now())
 			require.NoError(t, err)
 			assert.False(t, report.Restart, "tls.restart is manual")
 			c.Key = filepath.Join(directory, "tls.crt")
-			_, err = c.report(t.Context(), time.Now())
+			_, err = c.report(t.Context(), directory, time.Now())
 			require.Error(t, err, "the key does not belong to the certificate")
 		})
 	}

@@ -126,6 +126,11 @@ func newWatcher(options Options) (*watcher, error) {
 	if w.ordinal < 0 {
 		return nil, fmt.Errorf("reading the ordinal of pod %s: the pod does not belong to StatefulSet %s", o.Pod, o.Names.StatefulSet)
 	}
+	if o.Certificates.Chain != "" {
+		if _, err := o.Certificates.trusted(o.Shared); err != nil {
+			return nil, err
+		}
+	}
 	progress, err := readProgress(o.Shared)
 	if err != nil {
 		// Start without progress; at worst the pod is not ready for a while.

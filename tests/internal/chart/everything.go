@@ -61,7 +61,7 @@ rebalance: {method: snapshot, untouched: [archive], dropSurplus: true, readNodeZ
 recovery: {replaceLostVolumes: true}
 guard: {enabled: true}
 auth: {existingSecret: qdrant-keys, revision: "1", enforceInternal: true}
-tls: {enabled: true, issuer: certManager, certManager: {issuerName: authority}, extraNames: [qdrant.example.org]}
+tls: {mode: strict, issuer: certManager, certManager: {issuerName: authority}, extraNames: [qdrant.example.org]}
 networkPolicy:
   apiServer: [{ipBlock: {cidr: 203.0.113.1/32}}]
   dns: [{namespaceSelector: {}}]

@@ -520,12 +520,17 @@ var (
 	// secretName is a name whose value nobody else may read. Names of files that hold one are no secret.
 	secretName = regexp.MustCompile(`(?i)(api_?key|secret_?key|password|passwd|secret|token|private_?key|access_?key)s?$`)
 	// namesOfSecrets are the variables that say what a Secret and its entries are called.
-	namesOfSecrets = []string{"SHEPHERD_SECRET", "SHEPHERD_SECRET_KEYS", "SHEPHERD_TLS_SECRET", "SHEPHERD_AUTHORITY_SECRET"}
+	namesOfSecrets = []string{"SHEPHERD_SECRET", "SHEPHERD_SECRET_KEYS", "SHEPHERD_TLS_SECRET", "SHEPHERD_AUTHORITY_SECRET", "SHEPHERD_ISSUER_SECRET"}
 	pem            = regexp.MustCompile(`-----BEGIN [A-Z ]*PRIVATE KEY-----`)
 )
 
 // secrets: nothing in a ConfigMap that would have to be in a Secret.
 func (f *findings) secrets(o Objects) {
+	for _, object := range o.All {
+		if secret, is := object.Typed.(*corev1.Secret); is && len(secret.Data)+len(secret.StringData) > 0 {
+			f.addf(object, "has entries, which Helm would store with the release")
+		}
+	}
 	for _, object := range o.All {
 		configMap, ok := object.Typed.(*corev1.ConfigMap)
 		if !ok {

@@ -66,8 +66,9 @@ func (f *findings) rules(o Objects, object Object, rules []rbacv1.PolicyRule) {
 		if named && !free && len(rule.ResourceNames) == 0 {
 			f.addf(object, "may %s any of %s", verbs, resources)
 		}
-		// Only who issues certificates changes Secrets.
-		issues := verbs == "get, update" && len(rule.ResourceNames) == 2 && slices.Contains(o.secretsOfKeys(), rule.ResourceNames[0])
+		// Only Secrets with certificates change: the two of the authority, or the one that the chart creates.
+		issues := verbs == "get, update" && (len(rule.ResourceNames) == 2 && slices.Contains(o.secretsOfKeys(), rule.ResourceNames[0]) ||
+			len(rule.ResourceNames) == 1 && o.Has("Secret", rule.ResourceNames[0]))
 		if slices.Contains(rule.Resources, "secrets") && verbs != "create" && verbs != "get" && !issues {
 			f.addf(object, "may %s secrets", verbs)
 		}

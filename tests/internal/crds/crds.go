@@ -59,7 +59,7 @@ var Projects = []Project{
 		Group:  "cert-manager.io",
 		Module: "github.com/cert-manager/cert-manager", Version: "v1.21.2",
 		Directory: "deploy/crds",
-		Resources: []string{"certificates", "issuers"},
+		Resources: []string{"certificates", "certificaterequests", "issuers"},
 	},
 }
 

@@ -361,6 +361,10 @@ var alertCases = map[string]struct {
 		fires:  []string{watch("shepherd_certificate_outdated", `, port="6333"`, "0x600") + watch("shepherd_certificate_outdated", `, port="6334"`, "1x600")},
 		silent: []string{watch("shepherd_certificate_outdated", `, port="6334"`, "0x10 1x60 0x530")},
 	},
+	"ShepherdCertificatePending": {
+		fires:  []string{tend("shepherd_certificate_pending", "", "1x600")},
+		silent: []string{tend("shepherd_certificate_pending", "", "0x10 1x60 0x530")},
+	},
 	"QdrantProxyDown": {
 		fires: []string{
 			proxy("up", "", "0x90") + proxy("up", `, pod="other"`, "0x90"),

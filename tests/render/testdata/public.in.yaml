@@ -1,6 +1,6 @@
 # Reached from outside of the cluster in every way there is, with TLS everywhere.
 auth: {existingSecret: qdrant-keys}
-tls: {enabled: true, existingSecret: qdrant-tls}
+tls: {mode: strict, existingSecret: qdrant-tls}
 service:
   ipFamilyPolicy: PreferDualStack
   grpcAppProtocol: kubernetes.io/h2c
