@@ -220,6 +220,7 @@ soak: tools image ## Run random disruptions on a kind cluster for MINUTES, and c
 
 .PHONY: bench
 bench: ## Run the benchmark for half an hour and write docs/benchmark.md. ARGS="--tier quick" writes to artifacts/bench only. Needs QDRANT_BIN or Docker.
+	go test -run '^$$' -bench '^BenchmarkHits$$' -count 3 ./client/vector
 	scripts/bench.sh --profile default,development,production --against all --out artifacts/bench $(or $(ARGS),--docs docs)
 
 .PHONY: bench-files

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	client "github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/require"
@@ -117,6 +118,47 @@ resources: {requests: {cpu: 200m, memory: 700Mi}}
 		require.NoError(t, err)
 		require.Equal(t, grown, *set.Spec.Replicas)
 		d.WaitReady(t, grown)
+	})
+}
+
+// TestPageCache: Given the autoscaler's default targets; When files in use fill the memory of the servers; Then it adds no pod, although a
+// target for memory does. And the cluster sleeps at 0 pods through an upgrade, and wakes up with its data.
+func TestPageCache(t *testing.T) {
+	c := requireCluster(t)
+	requireImages(t, c, images.MetricsServer)
+	const on = `
+autoscaling: {enabled: true, maxReplicas: 4, behavior: {scaleUp: {stabilizationWindowSeconds: 0}}}
+resources: {requests: {cpu: 800m, memory: 400Mi}}
+`
+	d := installShepherd(t, c, on)
+	installMetricsServer(t, c)
+	step(t, "asleep and back", func() {
+		x := d.beginLedger(t, 2)
+		x.Stop()
+		require.NoError(t, d.scale(t.Context(), 0))
+		d.awaitPods(t, 0, timeouts.Rollout)
+		require.Equal(t, []int32{0}, d.replicasDuring(t, func() { d.Upgrade(t, release.Chart, d.values(t, on)) }))
+		require.NoError(t, d.scale(t.Context(), 3))
+		x.awaitWhole(t, 3)
+		x.judge(t)
+	})
+	step(t, "a full page cache adds no pod", func() {
+		for _, pod := range d.Pods(t) {
+			// Pages that are read again count as in use, as those of vectors on disk do.
+			_, err := c.Bash(t.Context(), d.namespace, pod.Name, "cd snapshots && dd if=/dev/zero of=f bs=1M count=600 conv=fsync && cat f f f >/dev/null")
+			require.NoError(t, err)
+		}
+		require.NoError(t, k8s.Steady(t.Context(), time.Minute, "three pods", func(ctx context.Context) error {
+			pods, err := c.Pods(ctx, d.namespace, d.Selector())
+			if err == nil && len(pods) != 3 {
+				err = fmt.Errorf("%d pods", len(pods))
+			}
+			return err
+		}))
+	})
+	step(t, "the control: with a target for memory it does", func() {
+		d.Upgrade(t, release.Chart, d.values(t, on, "autoscaling: {targetMemoryUtilizationPercentage: 100}"))
+		d.awaitPods(t, 4, timeouts.ScaledUp)
 	})
 }
 

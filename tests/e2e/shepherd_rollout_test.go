@@ -85,6 +85,7 @@ func TestShepherdRollouts(t *testing.T) {
 			waiting, err := d.metric(t.Context(), next.Name, "shepherd_stop_wait_seconds")
 			require.NoError(t, err)
 			assert.Greater(t, waiting, 10.0, "a held stop says for how long")
+			d.awaitEvent(t, "StopHeld", next.Name, "at most")
 			s.requireWrites(t, "while it is held")
 		})
 		if c.NodesAreContainers() {

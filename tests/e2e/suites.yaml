@@ -40,6 +40,10 @@ suites:
     uses:
       - "q-shepherd: get apps/statefulsets/scale"
       - "q-shepherd: update apps/statefulsets/scale"
+  - name: interruptions
+    subject: the leader, the API server and the network fail in the middle of a change
+    tests: [TestInterruptions]
+    uses: []
   - name: losses
     subject: volumes that are lost or put back, and what the ledger sees of it
     tests: [TestShepherdLosses, TestLostVolume, TestLedgerSeesLoss]
@@ -48,7 +52,7 @@ suites:
       - "q-shepherd: get persistentvolumeclaims"
   - name: autoscaling
     subject: the autoscaler, with shepherd and without
-    tests: [TestAutoscaling, TestShepherdAutoscaling]
+    tests: [TestAutoscaling, TestShepherdAutoscaling, TestPageCache]
     uses:
       - "q-shepherd: get autoscaling/horizontalpodautoscalers"
   - name: security
@@ -74,6 +78,11 @@ suites:
   - name: authorities
     subject: a new certificate authority, of shepherd and of cert-manager
     tests: [TestOwnAuthority, TestCertManager]
+    uses: []
+  - name: comparison
+    subject: what a restart costs, beside the official chart
+    onRequest: true
+    tests: [TestRestartCost]
     uses: []
   - name: soak
     subject: random disruptions, one after the other, for as long as you like

@@ -3,10 +3,12 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -46,6 +48,7 @@ audit: {enabled: true}
 
 // renamed turns the values of the former chart into those of this one, as its refusals say.
 const renamed = `
+shepherd: {image: {tag: dev}}
 collection: {vectorsOnDisk: null, vectorsMemory: cold}
 strictMode: {maxDiskUsagePercent: null}
 persistence: {scratch: null}
@@ -63,12 +66,26 @@ func TestUpgrades(t *testing.T) {
 	previous, next := tagOf(images.QdrantPrevious), tagOf(images.QdrantDefault)
 	d := prepare(t, c)
 	d.shepherd = true
+	// E2E_FORMER_SHEPHERD is the tag of an image from the commit of that chart. Old and new sidecars and tends then meet.
+	former := cmp.Or(os.Getenv("E2E_FORMER_SHEPHERD"), "dev")
+	requireImages(t, c, strings.TrimSuffix(images.Shepherd, "dev")+former)
 	step(t, "the first chart with shepherd, and the previous server", func() {
-		d.Install(t, formerChart, release.Values{YAML: []string{formerValues, d.clients(t), image(previous)}})
+		d.Install(t, formerChart, release.Values{YAML: []string{formerValues, d.clients(t), image(previous), "shepherd: {image: {tag: " + former + "}}"}})
 		d.WaitReady(t, 3)
 		d.awaitOneCluster(t, 3)
 	})
 	l := d.fillLibrary(t)
+
+	t.Run("the_chart_turned_back_half_way", func(t *testing.T) {
+		s := l.beginScene(t)
+		first := d.Pods(t)[2]
+		expectDenials(d.namespace) // the new tend runs under the old role for a moment
+		d.Upgrade(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}, YAML: []string{renamed}})
+		_, err := c.WaitPodReplaced(t.Context(), d.namespace, first.Name, first.UID, timeouts.Rollout)
+		require.NoError(t, err)
+		d.Rollback(t, 0)
+		s.requireNothingLost(t, 3)
+	})
 
 	t.Run("the_chart", func(t *testing.T) {
 		s := l.beginScene(t)

@@ -13,6 +13,6 @@
 //   - wide vectors: all have 100 dimensions, while models produce 384 to 3,072; a byte sent or compared then costs
 //     relatively more, and a call relatively less
 //   - REST: all clients under comparison use gRPC
-//   - the client alone, against a server that does nothing; package benchmarks of client/vector measure some of that
+//   - the client alone, against a server that does nothing; `make bench` runs BenchmarkHits of client/vector for that
 //   - clusters: the server that it starts is a single node, and it compares nothing for a target with several addresses
 package main

@@ -130,6 +130,7 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 		Held:       set(object.Annotations[AnnotationHold]),
 		Survivor:   ParseSurvivor(object.Annotations[AnnotationSurvivor]),
 		Forced:     ParseForcedStop(object.Annotations[AnnotationForcedStop]),
+		HeldStop:   ParseHeldStop(object.Annotations[AnnotationHeldStop]),
 
 		Certificates: certs.ParseReport(object.Annotations[AnnotationCertificates]),
 	}

@@ -3,6 +3,7 @@
 package kube
 
 import (
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -75,6 +76,8 @@ const (
 	// AnnotationForcedStop on a data claim: the last stop on the volume that did not wait until it was safe; see
 	// ForcedStop.
 	AnnotationForcedStop = "qdrant-shepherd.io/forced-stop"
+	// AnnotationHeldStop on a data claim: why the stop of its pod waits; see HeldStop.
+	AnnotationHeldStop = "qdrant-shepherd.io/held-stop"
 	// AnnotationStopNow on a pod: the reasons, separated by commas, for which its stop must no longer be held; see
 	// package watch.
 	AnnotationStopNow = "qdrant-shepherd.io/stop-now"
@@ -149,8 +152,34 @@ type Claim struct {
 	// Survivor is zero without its annotation. Survived is true once a start has carried it out.
 	Survivor Survivor
 	Survived bool
-	// Forced is zero without its annotation.
-	Forced ForcedStop
+	// Forced and HeldStop are zero without their annotations.
+	Forced   ForcedStop
+	HeldStop HeldStop
+}
+
+// HeldStop is a stop that waits. The sidecar writes it again twice a minute as long as that lasts.
+type HeldStop struct {
+	// Pod is the UID of the pod. Reason is one of package watch, Why a sentence.
+	Pod    string `json:"pod"`
+	Reason string `json:"reason"`
+	Why    string `json:"why"`
+	// At is when this was written, Until when the wait for this reason ends at the latest.
+	At    time.Time `json:"at"`
+	Until time.Time `json:"until"`
+}
+
+// String returns the value of AnnotationHeldStop.
+func (h HeldStop) String() string {
+	text, _ := json.Marshal(h) // it has only texts and times
+	return string(text)
+}
+
+// ParseHeldStop returns a zero value for a text that is none.
+func ParseHeldStop(text string) (h HeldStop) {
+	if json.Unmarshal([]byte(text), &h) != nil {
+		return HeldStop{}
+	}
+	return h
 }
 
 // ForcedStop is a stop that was allowed because its time was over, and not because it was safe.

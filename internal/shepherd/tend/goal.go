@@ -63,6 +63,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	}
 	notes = append(notes, waitingPods(f, p.At)...)
 	notes = append(notes, majorityLost(f, p)...)
+	notes = append(notes, heldStops(f, p.At)...)
 	notes = append(notes, forced(f)...)
 	notes = append(notes, strangers(f, p)...)
 	notes = append(notes, mismatches(f, p)...)

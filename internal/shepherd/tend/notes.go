@@ -31,6 +31,7 @@ type Note struct {
 const (
 	LostVolume      = "LostVolume"
 	PodWaits        = "PodWaits"
+	StopHeld        = "StopHeld"
 	StopForced      = "StopForced"
 	PeerWithoutPod  = "PeerWithoutPod"
 	PeerOutside     = "PeerOutsideCluster"
@@ -96,6 +97,20 @@ func forced(f Facts) []Note {
 		if pod.Deleting && len(pod.StopNow) > 0 {
 			notes = append(notes, Note{Reason: StopForced, Text: fmt.Sprintf("the stop of pod %s is not held for %s: its annotation %s says so",
 				pod.Name, strings.Join(pod.StopNow, ", "), kube.AnnotationStopNow), Warning: true})
+		}
+	}
+	return notes
+}
+
+// heldStops reports the stops that wait. A sidecar that has died no longer renews its report.
+func heldStops(f Facts, now time.Time) []Note {
+	var notes []Note
+	for _, claim := range f.Claims {
+		held := claim.HeldStop
+		if pod, found := f.pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && now.Sub(held.At) < 2*time.Minute {
+			notes = append(notes, Note{Reason: StopHeld, Subject: pod.Name + " " + held.Reason, Text: fmt.Sprintf(
+				"the stop of pod %s is held for at most %s more: %s; the pod annotation %s=%s overrides that",
+				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, kube.AnnotationStopNow, held.Reason)})
 		}
 	}
 	return notes

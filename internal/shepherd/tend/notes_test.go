@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
@@ -55,4 +56,17 @@ func TestPodsThatWaitAreToldOf(t *testing.T) {
 			assert.Equal(t, []string{c.want}, texts)
 		})
 	}
+}
+
+func TestHeldStops(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	held := kube.HeldStop{Pod: "a", Reason: "shards", Why: "shard c/0 has no other copy", At: now, Until: now.Add(5 * time.Minute)}
+	f := Facts{Pods: []kube.Pod{{Name: "q-0", UID: "a"}}, Claims: []kube.Claim{{HeldStop: kube.ParseHeldStop(held.String())}}}
+	if notes := heldStops(f, now.Add(time.Minute)); assert.Len(t, notes, 1) {
+		assert.Equal(t, "the stop of pod q-0 is held for at most 4m0s more: shard c/0 has no other copy; the pod annotation qdrant-shepherd.io/stop-now=shards overrides that", notes[0].Text)
+	}
+	assert.Empty(t, heldStops(f, now.Add(3*time.Minute)), "the sidecar has died")
+	f.Pods[0].UID = "b"
+	assert.Empty(t, heldStops(f, now), "the pod was replaced")
 }

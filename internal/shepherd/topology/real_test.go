@@ -37,12 +37,12 @@ type realCluster struct {
 	picture Picture
 }
 
-func startReal(t *testing.T) *realCluster {
+func startReal(t *testing.T, env ...string) *realCluster {
 	t.Helper()
 	if os.Getenv("QDRANT_BIN") == "" {
 		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
 	}
-	c := &realCluster{Cluster: qdrantprocess.Start(t, 3, qdrantprocess.Options{}), t: t}
+	c := &realCluster{Cluster: qdrantprocess.Start(t, 3, qdrantprocess.Options{Env: env}), t: t}
 	put(t, c.Servers[0].URL()+"/collections/c", `{"vectors":{"size":2,"distance":"Dot"},"shard_number":1,"replication_factor":2}`)
 	put(t, c.Servers[0].URL()+"/collections/c/points?wait=true", `{"points":[{"id":1,"vector":[1,0]}]}`)
 	return c
@@ -116,6 +116,22 @@ func TestADummyOfARealServer(t *testing.T) {
 	// A write that the dummy refuses makes it Dead, and the server copies the shard from the other peer.
 	put(t, c.Servers[0].URL()+"/collections/c/points", `{"points":[{"id":2,"vector":[0,1]}]}`)
 	c.eventually("the shard is whole again", c.whole)
+}
+
+// With handle_collection_load_errors, a server starts although it cannot read a shard, and puts a dummy in its place.
+func TestAShardThatARealServerCannotLoad(t *testing.T) {
+	t.Parallel()
+	c := startReal(t, "QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true")
+	shard := c.eventually("the shard is whole", c.whole)
+	broken, good := shard.Replicas[0].Peer, shard.Replicas[1].Peer
+	server := c.server(broken)
+	require.NoError(t, server.Stop())
+	segments, err := filepath.Glob(filepath.Join(server.Storage(), "collections", "c", "0", "segments", "*", "segment.json"))
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(segments[0], []byte("torn"), 0o600))
+	require.NoError(t, server.Start(t.Context()))
+
+	c.requireDummy(broken, good)
 }
 
 // In recovery mode a server loads no shard at all, and has all of them again when it is started without.

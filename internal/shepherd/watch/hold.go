@@ -25,11 +25,12 @@ type stop struct {
 	// the server refuses the key; zero if that is not so.
 	apiAway, denied, noPermit, keyAway time.Time
 
-	picture topology.Picture // as of the last time that all peers were asked for their shards
-	looked  time.Time
-	said    StopVerdict
-	saidAt  time.Time
-	written string // what StopFile has
+	picture  topology.Picture // as of the last time that all peers were asked for their shards
+	looked   time.Time
+	said     StopVerdict
+	saidAt   time.Time
+	written  string        // what StopFile has
+	reported kube.HeldStop // what the claim has
 
 	// allowed is the verdict that lets the server stop, once there is one, and process is the server's process then.
 	allowed   StopVerdict
@@ -163,8 +164,26 @@ func (w *watcher) once(ctx context.Context, s *stop) (StopCase, StopVerdict) {
 	w.say(s, c, v)
 	if !v.Release {
 		w.tellServer(s, s.began.Add(c.lastMoment()), v.Reason)
+		w.reportHold(ctx, s, c, v)
 	}
 	return c, v
+}
+
+// reportAfter spares the API server the holds of an ordinary rollout.
+const reportAfter = 15 * time.Second
+
+// reportHold writes on the claim what a stop waits for, where tend and people read it.
+func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVerdict) {
+	known := string(v.Reason) == s.reported.Reason && time.Since(s.reported.At) < sayAgain
+	if known || c.Held < reportAfter || v.Reason == ForMinHold || c.APIAway > 0 || c.PermitAway > 0 {
+		return
+	}
+	longest := c.lastMoment()
+	if v.Reason == ForShards || v.Reason == ForVoters || v.Reason == ForTrial {
+		longest = c.waiver()
+	}
+	s.reported = kube.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest)}
+	w.tell(ctx, kube.AnnotationHeldStop, s.reported.String())
 }
 
 // countStop records the stop on the volume and then on its claim, as start records starts: from then on an earlier
@@ -176,6 +195,9 @@ func (w *watcher) countStop(ctx context.Context, claim kube.Claim, reason Reason
 	if err == nil {
 		number := strconv.Itoa(counted)
 		annotations[kube.AnnotationStarts] = &number
+	}
+	if claim.HeldStop.Reason != "" {
+		annotations[kube.AnnotationHeldStop] = nil
 	}
 	if reason == MaxWait || reason == GraceEnds {
 		forced := kube.ForcedStop{Reason: string(reason), At: time.Now()}.String()

@@ -1,0 +1,74 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+// TestRestartCost measures what clients notice of a restart, with this chart and with the official one, whose directory is
+// E2E_OFFICIAL_CHART. Both wait five seconds before a stop. docs/operations/upgrade.md has the figures.
+func TestRestartCost(t *testing.T) {
+	c := requireCluster(t)
+	official := os.Getenv("E2E_OFFICIAL_CHART")
+	require.NotEmpty(t, official, "set E2E_OFFICIAL_CHART to the directory of the official chart")
+	requireImages(t, c, images.QdrantRoot)
+	t.Run("official", func(t *testing.T) {
+		d := prepare(t, c)
+		d.keys["api-key"] = ""
+		values := fmt.Sprintf(`{replicaCount: 3, image: {tag: v%s}, config: {telemetry_disabled: true}, lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}}`, images.Version())
+		d.Install(t, official, release.Values{YAML: []string{values}})
+		d.WaitReady(t, 3)
+		d.measureRestarts(t, official)
+	})
+	t.Run("shepherd", func(t *testing.T) { installShepherd(t, c, "preStopSeconds: 5").measureRestarts(t, release.Chart) })
+}
+
+func (d *deployment) measureRestarts(t *testing.T, chart string) {
+	t.Helper()
+	replace := func(t *testing.T, pod string) {
+		old := uids(d.Pods(t))[pod]
+		d.deletePod(t, pod)
+		_, err := d.cluster.WaitPodReplaced(t.Context(), d.namespace, pod, old, timeouts.Rollout)
+		require.NoError(t, err)
+	}
+	for round := range 3 {
+		for _, scene := range []string{"follower", "leader", "roll"} {
+			t.Run(fmt.Sprintf("%s_%d", scene, round), func(t *testing.T) {
+				ledgers := []*disruption{d.beginLedger(t, 2)}
+				if scene == "follower" {
+					ledgers = append(ledgers, d.beginLedger(t, 1))
+				}
+				leader, follower := d.leaderAndFollower(t)
+				begin := time.Now()
+				switch scene {
+				case "follower":
+					replace(t, follower)
+				case "leader":
+					replace(t, leader)
+				default:
+					d.Upgrade(t, chart, keeping(fmt.Sprintf(`podAnnotations: {round: "%d"}`, round)))
+				}
+				d.WaitReady(t, 3)
+				took := time.Since(begin)
+				for _, x := range ledgers {
+					x.requireWrites(t, "after")
+					t.Logf("FIGURE %s, %d copies, %.0f s: %s", t.Name(), x.factor, took.Seconds(), x.Stop())
+				}
+				for _, x := range ledgers {
+					x.awaitWhole(t, 3)
+					dropCollection(t, d.connect(t, d.keys["api-key"]), x.collection)
+				}
+			})
+		}
+	}
+}
