@@ -131,8 +131,8 @@ func TestThePayloadOfAWord(t *testing.T) {
 
 func TestConnectRefusesBadTargets(t *testing.T) {
 	t.Parallel()
-	_, err := Connect("localhost", "")
+	_, err := Connect("localhost", "", nil)
 	require.ErrorContains(t, err, `reading target "localhost"`)
-	_, err = Connect("localhost:grpc", "")
+	_, err = Connect("localhost:grpc", "", nil)
 	require.ErrorContains(t, err, `reading the port of target "localhost:grpc"`)
 }
