@@ -190,7 +190,7 @@ random-values: $(gotestsum) ## Render RANDOM_VALUES random values (10,000 by def
 	$(call gotest,random-values,-tags controlplane -ldflags=-w -timeout 180m -run '^TestTheAPIServerTakesWhatTheSchemaLetsThrough$$' ./tests/controlplane/...,); \
 	$(SUMMARY) $(RESULTS)/random-values.json
 
-test-compose: $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern). Needs Docker.
+test-compose: $(gotestsum) $(if $(PACKAGES),,image) ## Test the compose stack, and each alert by its fault (RUN=pattern). Needs Docker.
 	@$(call gotest,compose,-tags compose -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... ./tests/alerts/...),); \
 	$(SUMMARY) $(RESULTS)/compose.json
 

@@ -647,6 +647,177 @@ storageClass:
   # @type: annotations
   annotations: {}
 
+##@ Backup
+
+# -- Backups to an object store with the API of S3. They need shepherd. Each of the four Jobs (backup, prune, verify,
+# restore) has a Secret with the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, so that each has only its own
+# rights.
+backup:
+  # -- Create the CronJobs.
+  enabled: false
+  # -- Start no Job by its schedule, for example until a restore has ended.
+  suspend: false
+  # -- When a backup begins, in UTC. Fields are numbers, lists of them, `*` or `*/N`.
+  # @type: schedule
+  schedule: 0 2 * * *
+  # -- Hours in UTC in which the copy of a shard may begin, such as `22:00-06:00`. Outside them, the backup fails.
+  # @type: string|null
+  # @pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]-([01][0-9]|2[0-3]):[0-5][0-9]$
+  window: null
+  # -- Age up to which a failed backup is continued and not begun again. More than 3d counts as 3d.
+  # @type: duration
+  resumeWithin: 6h
+  # -- Recovery point objective: how old the newest backup may be. After that an alert fires, and nothing is pruned. It
+  # must hold the interval of the schedule and the time that a backup takes. A Job that takes longer is ended.
+  # @type: duration
+  rpo: 30h
+  # -- Recovery time objective: an alert fires if a verification takes longer.
+  # @type: duration
+  rto: 1h
+  # -- Secret of the backup Job. Shepherd's Deployment uses its access key too, to list the backups.
+  # @type: name
+  existingSecret: qdrant-backup
+  # -- Annotations of the ServiceAccounts of both, for a cloud identity.
+  # @type: annotations
+  serviceAccountAnnotations: {}
+  # -- Where the backups are.
+  store:
+    # -- Name of the bucket, which must exist.
+    # @type: name|null
+    bucket: null
+    # -- Folder in the bucket. No other release may write there.
+    # @type: string|null
+    # @pattern: ^[A-Za-z0-9_][A-Za-z0-9_./-]*$
+    # @default: `<namespace>/<fullname>`
+    prefix: null
+    # -- URL of the store. null: Amazon S3.
+    # @type: string|null
+    # @pattern: ^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?$
+    endpoint: null
+    # -- Region of the bucket. null: the store is asked.
+    # @type: name|null
+    region: null
+    # -- Put the bucket into the path of requests, not into the host name.
+    pathStyle: false
+    # -- Private certificate authorities of the store, as PEM.
+    # @type: string|null
+    ca: null
+    # -- Key with which the store encrypts new objects (SSE-KMS).
+    # @type: string|null
+    kmsKeyId: null
+    # -- Use the identities of the ServiceAccounts, such as IRSA, instead of access keys.
+    cloudIdentity: false
+    # -- Egress rules of the network policies that lead to the store.
+    # @type: []object
+    # @default: any address, at the port of `endpoint`
+    egress: []
+  # -- Encryption with age, before the data leaves the cluster.
+  encryption:
+    # -- Encrypt the backups.
+    enabled: true
+    # -- Public keys from `age-keygen`. The identity of any one of them can read a backup.
+    # @type: []string
+    # @pattern: ^age1[a-z0-9]{58,}$
+    recipients: []
+  # -- Public Ed25519 keys, of which one must have signed a backup. The backup Job then signs with the entry
+  # `signing-key` of its Secret.
+  # @type: []string
+  # @pattern: ^MCowBQYDK2VwAyEA[A-Za-z0-9+/]{43}=$
+  publicKeys: []
+  # -- Compress the backups with zstd.
+  compress: true
+  # -- Number of shards that are copied at the same time. Each takes the memory of five parts.
+  # @min: 1
+  # @max: 64
+  parallel: 2
+  # -- Size of the parts of an upload, 5Mi to 5Gi. A shard can have 10,000 parts.
+  # @type: size
+  partSize: 16Mi
+  # -- Bytes a second that a backup reads, such as 50Mi. Optimizers of a shard wait while it is read. null: unlimited.
+  # @type: size|null
+  maxRate: null
+  # -- Resources of shepherd's container in each Job.
+  resources:
+    # -- Requests.
+    # @type: amounts
+    requests: {cpu: 100m, memory: 256Mi}
+    # -- Limits.
+    # @type: amounts
+    limits: {memory: 512Mi}
+  # -- Which backups stay. One rule is enough. The newest backup and the newest verified one always stay.
+  retention:
+    # -- Keep all backups of this age or less.
+    # @type: duration
+    within: 30d
+    # -- Keep so many of the newest backups.
+    # @min: 0
+    last: 0
+    # -- Keep the last backup of so many days.
+    # @min: 0
+    daily: 0
+    # -- Keep the last backup of so many weeks.
+    # @min: 0
+    weekly: 0
+    # -- Prune nothing while the newest backup has lost more than this percentage of the points of an earlier one.
+    # @min: 0
+    # @max: 100
+    maxShrinkPercent: 50
+  # -- The Job that deletes expired backups.
+  prune:
+    # -- Create the CronJob. Without it, no backup is ever deleted.
+    enabled: true
+    # -- When it runs, in UTC.
+    # @type: schedule
+    schedule: 0 12 * * *
+    # -- Its Secret.
+    # @type: name
+    existingSecret: qdrant-prune
+    # -- Annotations of its ServiceAccount.
+    # @type: annotations
+    serviceAccountAnnotations: {}
+  # -- The Job that restores the newest backup into a scratch server, and checks it.
+  verify:
+    # -- Create the CronJob.
+    enabled: false
+    # -- Its namespace, which must exist. It is not that of the release, which must not be able to read old backups.
+    # @type: string|null
+    # @pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
+    namespace: null
+    # -- When it runs, in UTC.
+    # @type: schedule
+    schedule: 0 8 * * *
+    # -- An alert fires if the newest verified backup is older.
+    # @type: duration
+    within: 3d
+    # -- Its Secret, in its namespace. The entry `identity` has a private key of age.
+    # @type: name
+    existingSecret: qdrant-verify
+    # -- Annotations of its ServiceAccount.
+    # @type: annotations
+    serviceAccountAnnotations: {}
+    # -- Size of the scratch volume: at least three times the largest shard.
+    # @type: size
+    size: 50Gi
+    # -- Its storage class, which should delete volumes. null: the default class.
+    # @type: name|null
+    storageClass: null
+    # -- Resources of the scratch server, which loads 1 GiB or one shard at a time.
+    resources:
+      # -- Requests.
+      # @type: amounts
+      requests: {cpu: 250m, memory: 1Gi}
+      # -- Limits.
+      # @type: amounts
+      limits: {memory: 4Gi}
+  # -- The template for restores: a CronJob that never runs by itself.
+  restore:
+    # -- Its Secret, with the entry `identity` too. Create it for a restore, and delete it afterwards.
+    # @type: name
+    existingSecret: qdrant-restore
+    # -- Annotations of its ServiceAccount.
+    # @type: annotations
+    serviceAccountAnnotations: {}
+
 ##@ Network
 
 # -- The Service for clients, `<fullname>`, with ports 6333 (REST) and 6334 (gRPC). It never exposes port 6335.

@@ -168,7 +168,7 @@ func (c *Client) call(ctx context.Context, act, method, path string, request any
 	defer func() { _ = answer.Close() }()
 	body, err := io.ReadAll(io.LimitReader(answer, maxAnswer+1))
 	if err == nil && len(body) > maxAnswer {
-		err = fmt.Errorf("it has more than %d MiB", maxAnswer>>20)
+		err = ErrTooLarge
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s at %s: reading the answer: %w", act, c.base, err)
@@ -179,6 +179,9 @@ func (c *Client) call(ctx context.Context, act, method, path string, request any
 // maxAnswer bounds the bytes of an answer that is kept whole, because the containers of shepherd have little memory.
 // The list of a thousand peers has a tenth of a MiB.
 const maxAnswer = 32 << 20
+
+// ErrTooLarge is the cause of the error for a larger answer.
+var ErrTooLarge = fmt.Errorf("it has more than %d MiB", maxAnswer>>20)
 
 // open sends one request and returns the body of the answer, which the caller closes, or an error with the server's
 // message.

@@ -30,9 +30,13 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
 )
 
 // shepherdFaults happen to shepherd's tend and watch, with client/qdranttest in place of the servers.
@@ -52,6 +56,7 @@ var shepherdFaults = map[string]fault{
 	"an-only-copy-leaves":      {happen: onlyCopyLeaves},
 	"an-old-certificate":       {happen: oldCertificate},
 	"an-unfit-certificate":     {happen: unfitCertificate},
+	"a-rotten-backup":          {happen: rottenBackup},
 	"a-proxy-without-servers":  {alerts: `{QdrantProxyCertificateExpires: {threshold: 7200}}`, happen: proxyWithoutServers},
 	"a-stop-that-must-wait":    {alerts: `{ShepherdStopHeld: {threshold: 3}}`, happen: stopMustWait},
 }
@@ -316,6 +321,36 @@ func oldCertificate(t *testing.T, r *release) {
 		certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, directory)
 	}, "ShepherdCertificateOutdated")
 	r.fires(t, func() { serve(issue(time.Hour)) }, "ShepherdCertificateExpires")
+}
+
+// rottenBackup has a verification that is slow, and then one that finds an altered payload in the only backup.
+func rottenBackup(t *testing.T, r *release) {
+	minio, identity := objectstore.Start(t, "127.0.0.1"), objectstore.NewIdentity(t)
+	server := showcase.Server{URL: qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true}).Servers[0].URL()}
+	server.CreateTuned(t, 1)
+	m := &managed{Release: shepherdtest.New(t, 1, qdranttest.Options{})}
+	maps.Copy(m.Env, objectstore.Keys(objectstore.Root))
+	maps.Copy(m.Env, map[string]string{
+		"SHEPHERD_ENDPOINT": minio.URL, "SHEPHERD_BUCKET": objectstore.Bucket, "SHEPHERD_URL": server.URL, "SHEPHERD_RECIPIENTS": identity.Recipient,
+		"SHEPHERD_IDENTITY_FILE": identity.File, "SHEPHERD_LIST_BACKUPS_EVERY": "1s", "SHEPHERD_RTO": "1h", "SHEPHERD_VERIFY_WITHIN": "1h",
+	})
+	run := func(want int, name string) {
+		code, _, said := m.RunWith(t.Context(), command.Dial, name)
+		require.Equal(t, want, code, said)
+	}
+	run(0, "backup")
+	run(0, "verify")
+	r.tend(t, m, m.Dial)
+	backups := minio.Catalog(t, objectstore.Bucket, "")
+	r.fires(t, func() {
+		list, err := backups.List(t.Context())
+		require.NoError(t, err)
+		require.NoError(t, backups.NoteVerification(t.Context(), list[0], catalog.Verification{At: time.Now(), Seconds: 7200}, nil))
+	}, "ShepherdRestoreTooSlow")
+	r.fires(t, func() {
+		identity.Alter(t, backups, showcase.Needle, strings.ToLower(showcase.Needle))
+		run(1, "verify")
+	}, "ShepherdBackupFailed", "ShepherdBackupUnverified", "ShepherdBackupTooOld")
 }
 
 // unfitCertificate has an issuer that renews the certificate for another name.

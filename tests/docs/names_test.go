@@ -88,7 +88,7 @@ func problem(s schema, code string) string {
 		return ""
 	}
 	code, _, _ = strings.Cut(code, ":")
-	if !valueName.MatchString(code) || regexp.MustCompile(`\.(yaml|json|tpl|md)$`).MatchString(code) {
+	if !valueName.MatchString(code) || regexp.MustCompile(`\.(yaml|json|tpl|md|crt|env|example)$|^tls\.key$`).MatchString(code) {
 		return ""
 	}
 	path := strings.Split(code, ".")

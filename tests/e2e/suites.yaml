@@ -79,6 +79,32 @@ suites:
     subject: a new certificate authority, of shepherd and of cert-manager
     tests: [TestOwnAuthority, TestCertManager]
     uses: []
+  - name: backups
+    subject: backups under writes and disruptions, their verification, and restores after everything is lost
+    tests: [TestBackups]
+    uses:
+      - "q-qdrant-backup: create events"
+      - "q-qdrant-backup: get apps/statefulsets"
+      - "q-qdrant-backup: get configmaps"
+      - "q-qdrant-backup: get coordination.k8s.io/leases"
+      - "q-qdrant-backup: get namespaces"
+      - "q-qdrant-backup: update configmaps"
+      - "q-qdrant-backup: update coordination.k8s.io/leases"
+      - "q-qdrant-prune: create events"
+      - "q-qdrant-prune: get apps/statefulsets"
+      - "q-qdrant-prune: get configmaps"
+      - "q-qdrant-prune: get coordination.k8s.io/leases"
+      - "q-qdrant-prune: get namespaces"
+      - "q-qdrant-prune: update configmaps"
+      - "q-qdrant-prune: update coordination.k8s.io/leases"
+      - "q-qdrant-restore: create events"
+      - "q-qdrant-restore: get apps/statefulsets"
+      - "q-qdrant-restore: get configmaps"
+      - "q-qdrant-restore: get coordination.k8s.io/leases"
+      - "q-qdrant-restore: get namespaces"
+      - "q-qdrant-restore: update configmaps"
+      - "q-qdrant-restore: update coordination.k8s.io/leases"
+      - "q-qdrant-restore: get persistentvolumeclaims"
   - name: comparison
     subject: what a restart costs, beside the official chart
     onRequest: true

@@ -89,15 +89,19 @@ func TestEverythingAtOnceStillHolds(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, everything)
 	assert.Equal(t, []string{
-		"Certificate/q-qdrant", "ClusterRole/qdrant-test.q-shepherd", "ClusterRoleBinding/qdrant-test.q-shepherd",
-		"ConfigMap/more", "ConfigMap/q-qdrant", "ConfigMap/q-qdrant-dashboards", "ConfigMap/q-qdrant-proxy", "ConfigMap/q-shepherd", "Deployment/q-qdrant-proxy", "Deployment/q-shepherd",
-		"GRPCRoute/q-qdrant", "HTTPRoute/q-qdrant", "HorizontalPodAutoscaler/q-qdrant", "Ingress/q-qdrant", "Lease/q-qdrant-stop", "Lease/q-shepherd",
-		"NetworkPolicy/q-qdrant", "NetworkPolicy/q-qdrant-proxy", "NetworkPolicy/q-qdrant-test", "NetworkPolicy/q-shepherd", "Pod/q-qdrant-test", "PodDisruptionBudget/q-qdrant", "PodDisruptionBudget/q-qdrant-proxy", "PrometheusRule/q-qdrant",
-		"Role/q-qdrant-pod", "Role/q-shepherd", "RoleBinding/q-qdrant-pod", "RoleBinding/q-shepherd",
-		"Service/q-qdrant", "Service/q-qdrant-clients", "Service/q-qdrant-headless", "Service/q-qdrant-lb", "Service/q-qdrant-proxy", "Service/q-qdrant-upstream", "Service/q-shepherd",
-		"ServiceAccount/q-qdrant", "ServiceAccount/q-shepherd", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd",
-		"StatefulSet/q-qdrant", "StorageClass/qdrant-fast",
-		"ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper",
+		"Certificate/q-qdrant", "ClusterRole/qdrant-test.q-shepherd", "ClusterRoleBinding/qdrant-test.q-shepherd", "ConfigMap/more", "ConfigMap/q-qdrant",
+		"ConfigMap/q-qdrant-backup", "ConfigMap/q-qdrant-dashboards", "ConfigMap/q-qdrant-proxy", "ConfigMap/q-qdrant-trust", "ConfigMap/q-shepherd",
+		"CronJob/q-qdrant-backup", "CronJob/q-qdrant-prune", "CronJob/q-qdrant-restore", "CronJob/q-qdrant-verify", "Deployment/q-qdrant-proxy",
+		"Deployment/q-shepherd", "GRPCRoute/q-qdrant", "HTTPRoute/q-qdrant", "HorizontalPodAutoscaler/q-qdrant", "Ingress/q-qdrant", "Lease/q-qdrant-backup",
+		"Lease/q-qdrant-stop", "Lease/q-shepherd", "NetworkPolicy/q-qdrant", "NetworkPolicy/q-qdrant-backup", "NetworkPolicy/q-qdrant-proxy",
+		"NetworkPolicy/q-qdrant-prune", "NetworkPolicy/q-qdrant-restore", "NetworkPolicy/q-qdrant-test", "NetworkPolicy/q-qdrant-verify",
+		"NetworkPolicy/q-shepherd", "Pod/q-qdrant-test", "PodDisruptionBudget/q-qdrant", "PodDisruptionBudget/q-qdrant-proxy", "PrometheusRule/q-qdrant",
+		"Role/q-qdrant-backup", "Role/q-qdrant-pod", "Role/q-qdrant-restore", "Role/q-shepherd", "RoleBinding/q-qdrant-backup", "RoleBinding/q-qdrant-pod",
+		"RoleBinding/q-qdrant-restore", "RoleBinding/q-shepherd", "Secret/q-qdrant-tls-live", "Service/q-qdrant", "Service/q-qdrant-clients",
+		"Service/q-qdrant-headless", "Service/q-qdrant-lb", "Service/q-qdrant-proxy", "Service/q-qdrant-upstream", "Service/q-shepherd",
+		"ServiceAccount/q-qdrant", "ServiceAccount/q-qdrant-backup", "ServiceAccount/q-qdrant-prune", "ServiceAccount/q-qdrant-restore",
+		"ServiceAccount/q-qdrant-verify", "ServiceAccount/q-shepherd", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd", "StatefulSet/q-qdrant",
+		"StorageClass/qdrant-fast", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper",
 		"ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper",
 	}, o.IDs())
 }

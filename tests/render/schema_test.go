@@ -229,7 +229,7 @@ func TestTemplatesReadDeclaredValues(t *testing.T) {
 }
 
 // withoutShepherd turns off shepherd, and what needs it.
-const withoutShepherd = `shepherd: {enabled: false}, guard: {enabled: false}, recovery: {replaceLostVolumes: false}`
+const withoutShepherd = `backup: {enabled: false}, shepherd: {enabled: false}, guard: {enabled: false}, recovery: {replaceLostVolumes: false}`
 
 // changed has another value for keys where the type alone does not give one.
 var changed = map[string]string{
@@ -257,6 +257,19 @@ var changed = map[string]string{
 	"tls.lifetime":                             `tls: {lifetime: 50d}`,
 	"tls.renewBefore":                          `tls: {renewBefore: 5m}`,
 	"tls.clientDelay":                          `tls: {clientDelay: 1h}`,
+	"backup.schedule":                          `backup: {schedule: 0 1 * * *}`,
+	"backup.prune.schedule":                    `backup: {prune: {schedule: 0 1 * * *}}`,
+	"backup.verify.schedule":                   `backup: {verify: {schedule: 0 1 * * *}}`,
+	"backup.window":                            `backup: {window: null}`,
+	"backup.partSize":                          `backup: {partSize: 64Mi}`,
+	"backup.publicKeys":                        `backup: {publicKeys: [MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=]}`,
+	"backup.encryption.recipients":             `backup: {encryption: {recipients: [age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg]}}`,
+	"backup.store.egress":                      `backup: {store: {egress: [{}]}}`,
+	"backup.store.endpoint":                    `backup: {store: {endpoint: null}}`,
+	"backup.resources.limits":                  `backup: {resources: {limits: {cpu: 2}}}`,
+	"backup.resources.requests":                `backup: {resources: {requests: {cpu: 1}}}`,
+	"backup.verify.resources.limits":           `backup: {verify: {resources: {limits: {cpu: 2}}}}`,
+	"backup.verify.resources.requests":         `backup: {verify: {resources: {requests: {cpu: 1}}}}`,
 	"tls.p2p":                                  `tls: {p2p: false}`,
 	"auth.existingSecret":                      `auth: {existingSecret: other}`,
 	"gateway.httpRoute.parentRefs":             `gateway: {httpRoute: {parentRefs: [{name: other}]}}`,

@@ -21,6 +21,7 @@ func TestPermissionsOfSuites(t *testing.T) {
 	o := chart.Render(t, `
 shepherd: {enabled: true, image: {repository: example.org/shepherd}}
 auth: {generate: true}
+backup: {enabled: true, suspend: true, store: {bucket: backups}}
 tls: {mode: strict, issuer: shepherd}
 rebalance: {readNodeZones: true}
 autoscaling: {enabled: true}

@@ -340,3 +340,62 @@ groups:
           runbook: >-
             /shepherd certificates gives the reason in the line Pending.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCertificatePending.md
+
+      - alert: ShepherdBackupTooOld
+        expr: |-
+          time() - max by (namespace, job) (shepherd_backup_newest_timestamp_seconds{job="shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{job="shepherd", objective="rpo"})
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: There is no recent backup
+          description: >-
+            The newest good backup in the store is older than backup.rpo, or there is none.
+          runbook: >-
+            /shepherd backups lists the store. Look at the CronJob and at the log of its last Job, then take a backup by hand.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupTooOld.md
+
+      - alert: ShepherdBackupFailed
+        expr: |-
+          max by (namespace, job, operation) (shepherd_backup_failed{job="shepherd", operation!="restore"}) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: The last {{ $labels.operation }} of the backups has failed
+          description: >-
+            A backup, a verification or a prune has failed, or shepherd cannot list the store.
+          runbook: >-
+            The Events of the StatefulSet and /shepherd backups have the error, which names the cure.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupFailed.md
+
+      - alert: ShepherdBackupUnverified
+        expr: |-
+          time() - max by (namespace, job) (shepherd_backup_verified_timestamp_seconds{job="shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{job="shepherd", objective="verify"})
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: No recent backup was verified
+          description: >-
+            The newest backup that was restored on trial is older than backup.verify.within, or there is none.
+          runbook: >-
+            Look at the Jobs in the namespace of backup.verify.namespace.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupUnverified.md
+
+      - alert: ShepherdRestoreTooSlow
+        expr: |-
+          max by (namespace, job) (shepherd_backup_restore_seconds{job="shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{job="shepherd", objective="rto"})
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: A restore takes longer than its objective
+          description: >-
+            The last verification took {{ $value | humanizeDuration }}, which is more than backup.rto.
+          runbook: >-
+            Time a restore into a real cluster. Make it faster, or raise backup.rto.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdRestoreTooSlow.md

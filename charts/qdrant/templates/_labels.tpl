@@ -20,13 +20,13 @@ app.kubernetes.io/part-of: qdrant
 {{/*
 The metadata of an object: name, namespace, labels, annotations.
 Usage: {{ include "qdrant.metadata" (dict "root" $ "name" "q-qdrant" "labels" (dict …) "annotations" (dict …) "namespaced" false) }}
-labels and annotations are optional. namespaced defaults to true.
+labels, annotations and namespace are optional. namespaced defaults to true.
 */}}
 {{- define "qdrant.metadata" -}}
 {{- if or (not .root) (not .name) }}{{ fail "qdrant.metadata: needs root and name" }}{{ end -}}
 name: {{ .name | quote }}
 {{- if ne .namespaced false }}
-namespace: {{ .root.Release.Namespace | quote }}
+namespace: {{ .namespace | default .root.Release.Namespace | quote }}
 {{- end }}
 labels:
   {{- /* Merged, because duplicate keys are invalid in YAML. */}}
@@ -39,13 +39,15 @@ annotations:
 
 {{/*
 The metadata of a pod without a server: labels of its own, by which a network policy selects it, and what people give all
-pods. With a port, its metrics are scraped there.
+pods. With a port, its metrics are scraped there. labels is the name of a template, or a map.
 Usage: {{ include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.keys.labels" "port" 6338) }}
 */}}
 {{- define "qdrant.helper.metadata" -}}
 {{- if or (not .root) (not .labels) }}{{ fail "qdrant.helper.metadata: needs root and labels" }}{{ end -}}
+{{- $labels := .labels -}}
+{{- if kindIs "string" $labels }}{{ $labels = include $labels .root | fromYaml }}{{ end -}}
 labels:
-  {{- mergeOverwrite (dict) .root.Values.commonLabels .root.Values.podLabels (include .labels .root | fromYaml) | toYaml | nindent 2 }}
+  {{- mergeOverwrite (dict) .root.Values.commonLabels .root.Values.podLabels $labels | toYaml | nindent 2 }}
 {{- $annotations := dict }}
 {{- if and .port .root.Values.metrics.enabled .root.Values.metrics.scrapeAnnotations }}
 {{- $annotations = include "qdrant.scrapeAnnotations" (dict "port" .port "scheme" "http") | fromYaml }}

@@ -224,6 +224,16 @@ containers mount the volume, so every user in them may read it; with another mod
 {{- end }}
 {{- end }}
 
+{{/* Egress to the REST API of the servers. */}}
+{{- define "qdrant.shepherd.serverEgress" -}}
+- to:
+    - podSelector:
+        matchLabels:
+          {{- include "qdrant.selectorLabels" . | nindent 10 }}
+  ports:
+    - {port: 6333, protocol: TCP}
+{{- end }}
+
 {{/* Egress to the API server. */}}
 {{- define "qdrant.shepherd.apiServerEgress" -}}
 - ports:

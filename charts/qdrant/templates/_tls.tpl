@@ -67,6 +67,9 @@
 {{- else }}
 - {name: SHEPHERD_TLS_SECRET, value: {{ include "qdrant.tls.secretName" . | quote }}}
 - {name: SHEPHERD_ISSUER_SECRET, value: {{ include "qdrant.tls.sourceName" . | quote }}}
+{{- if .Values.proxy.enabled }}
+- {name: SHEPHERD_TLS_NAMES, value: {{ include "qdrant.service.domain" (dict "root" . "service" (include "qdrant.fullname" .)) | quote }}}
+{{- end }}
 - {name: SHEPHERD_TLS_CERT_ENTRY, value: {{ .Values.tls.certKey | quote }}}
 - {name: SHEPHERD_TLS_KEY_ENTRY, value: {{ .Values.tls.keyKey | quote }}}
 - {name: SHEPHERD_TLS_CA_ENTRY, value: {{ .Values.tls.caKey | quote }}}

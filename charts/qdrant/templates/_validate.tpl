@@ -168,7 +168,7 @@ changes nothing if a rule fails.
 {{- end -}}
 {{- end -}}
 
-{{- range $path, $resources := dict "resources" $v.resources "shepherd.resources" $v.shepherd.resources "shepherd.tend.resources" $v.shepherd.tend.resources "helmTest.resources" $v.helmTest.resources -}}
+{{- range $path, $resources := dict "resources" $v.resources "shepherd.resources" $v.shepherd.resources "shepherd.tend.resources" $v.shepherd.tend.resources "helmTest.resources" $v.helmTest.resources "proxy.resources" $v.proxy.resources "backup.resources" $v.backup.resources "backup.verify.resources" $v.backup.verify.resources -}}
 {{- $set := include "qdrant.resources" $resources | fromYaml -}}
 {{- $limits := get $set "limits" | default dict -}}
 {{- $requests := get $set "requests" | default dict -}}
@@ -206,6 +206,32 @@ changes nothing if a rule fails.
 {{- end -}}
 {{- if eq $v.persistence.retentionPolicy.whenScaled "Delete" -}}
 {{- $wrong = append $wrong "persistence.retentionPolicy.whenScaled: Delete can erase the only copy of data on a peer that leaves; set it to Retain, and delete claims by hand after their peer is gone" -}}
+{{- end -}}
+
+{{- if $v.backup.enabled -}}
+{{- $part := include "qdrant.amount" $v.backup.partSize | float64 -}}
+{{- $port := include "qdrant.backup.port" . | int -}}
+{{- if not $v.shepherd.enabled -}}
+{{- $wrong = append $wrong "backup.enabled: shepherd takes and watches the backups; set shepherd.enabled" -}}
+{{- end -}}
+{{- if gt (len $fullname) 44 -}}
+{{- $wrong = append $wrong "fullnameOverride: the name of a CronJob has at most 52 characters, which leaves 44 for this name; set a shorter one" -}}
+{{- end -}}
+{{- if not $v.backup.store.bucket -}}
+{{- $wrong = append $wrong "backup.store.bucket: backups need a bucket; set it to the name of one that exists" -}}
+{{- end -}}
+{{- if or (lt $port 1) (gt $port 65535) -}}
+{{- $wrong = append $wrong "backup.store.endpoint: it has no valid port; set one from 1 to 65535" -}}
+{{- end -}}
+{{- if and $v.backup.encryption.enabled (not $v.backup.encryption.recipients) (not $v.backup.suspend) -}}
+{{- $wrong = append $wrong "backup.encryption.recipients: nobody could read the backups; add the public key that age-keygen prints, or set backup.encryption.enabled=false" -}}
+{{- end -}}
+{{- if or (lt $part 5242880.0) (gt $part 5368709120.0) -}}
+{{- $wrong = append $wrong "backup.partSize: S3 refuses such parts; set it to a size from 5Mi to 5Gi" -}}
+{{- end -}}
+{{- if and $v.backup.verify.enabled (eq ($v.backup.verify.namespace | default .Release.Namespace) .Release.Namespace) -}}
+{{- $wrong = append $wrong "backup.verify.namespace: with an identity in its namespace, the release could read all old backups; set it to another namespace" -}}
+{{- end -}}
 {{- end -}}
 
 {{- if eq $v.tls.mode "strict" -}}
@@ -251,7 +277,7 @@ changes nothing if a rule fails.
 {{- else if and $encrypted (not $wanted) -}}
 {{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses with TLS, and that cannot change; set tls.mode=strict and tls.p2p=true" -}}
 {{- else if and $v.shepherd.enabled (ne (eq $v.tls.mode "strict") (dig "service" "enable_tls" false $running)) -}}
-{{- if gt (lookup "apps/v1" "StatefulSet" .Release.Namespace $fullname | dig "spec" "replicas" 0 | int) 1 -}}
+{{- if gt (include "qdrant.replicas.live" . | int) 1 -}}
 {{- $wrong = append $wrong "tls.mode: pods with and without TLS cannot ask each other, so the rollout would stop at the first one; set it back, or scale the StatefulSet to 0 first" -}}
 {{- end -}}
 {{- end -}}

@@ -35,6 +35,13 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "qdrant.shepherd.selectorLabels" $ | nindent 14 }}
+        {{- range include "qdrant.backup.jobs" $ | fromJsonArray }}
+        {{- if has .command (list "backup" "restore") }}
+        - podSelector:
+            matchLabels:
+              {{- toYaml .labels | nindent 14 }}
+        {{- end }}
+        {{- end }}
       ports:
         - {port: 6333, protocol: TCP}
     {{- end }}

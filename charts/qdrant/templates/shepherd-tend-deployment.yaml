@@ -61,6 +61,9 @@ spec:
             {{- if eq .Values.tls.mode "strict" }}
             {{- include "qdrant.tls.tendEnv" . | nindent 12 }}
             {{- end }}
+            {{- if .Values.backup.enabled }}
+            {{- include "qdrant.backup.env" (dict "root" . "command" "tend") | nindent 12 }}
+            {{- end }}
             - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: {{ .Values.recovery.replaceLostVolumes | quote }}}
           ports:
             - {name: shepherd, containerPort: 6338, protocol: TCP}
@@ -82,7 +85,21 @@ spec:
             {{- with include "qdrant.shepherd.peerMounts" . }}
             {{- . | trim | nindent 12 }}
             {{- end }}
+            {{- if .Values.backup.enabled }}
+            - {name: backup, mountPath: /qdrant/backup, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if .Values.backup.enabled }}
+        # The access key, without the signing key. tend must run without them too.
+        - name: backup
+          secret:
+            secretName: {{ .Values.backup.existingSecret | quote }}
+            optional: true
+            items:
+              {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN" }}
+              - {key: {{ . }}, path: {{ . }}}
+              {{- end }}
+        {{- end }}
         {{- include "qdrant.shepherd.volumes" . | nindent 8 }}
         {{- with include "qdrant.shepherd.peerVolumes" . }}
         {{- . | trim | nindent 8 }}

@@ -17,11 +17,9 @@ spec:
   {{- end }}
   egress:
     {{- include "qdrant.dnsEgress" . | nindent 4 }}
-    - to:
-        - podSelector:
-            matchLabels:
-              {{- include "qdrant.selectorLabels" . | nindent 14 }}
-      ports:
-        - {port: 6333, protocol: TCP}
+    {{- include "qdrant.shepherd.serverEgress" . | nindent 4 }}
+    {{- if .Values.backup.enabled }}
+    {{- include "qdrant.backup.egress" . | nindent 4 }}
+    {{- end }}
     {{- include "qdrant.shepherd.apiServerEgress" . | nindent 4 }}
 {{- end }}

@@ -55,6 +55,13 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
     verbs: [get, update]
+  {{- if .Values.backup.enabled }}
+  # The reports of the Jobs for backups.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
+    verbs: [get]
+  {{- end }}
   {{- if eq .Values.tls.mode "strict" }}
   # The authorities for clients.
   - apiGroups: [""]

@@ -2,6 +2,6 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.shepherd.name" .)) | nindent 2 }}
+  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.shepherd.name" .) "annotations" (and .Values.backup.enabled .Values.backup.serviceAccountAnnotations)) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -32,6 +32,7 @@
 //	qualifiedName:        the key of a label, and names of that form.
 //	labels, annotations:  a map of them.
 //	cidr:                 a network, such as 10.0.0.0/8.
+//	schedule:             the schedule of a CronJob, with numbers, lists and */N.
 //
 // A duration is a whole number of one unit: 30s, 5m, 24h, 90d. Every duration of the chart has this form.
 //

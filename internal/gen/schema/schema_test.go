@@ -260,6 +260,7 @@ func TestTypes(t *testing.T) {
 		{"hostname", "# @type: hostname\na: b", []string{`a.example.org`, `"*.example.org"`}, []string{`"*"`, `a.*.org`, `A.org`, `https://a`}},
 		{"entry", "# @type: entry\na: b", []string{`tls.crt`, `.a`, `A_b-c`}, []string{`""`, `.`, `..a`, `a/b`, `a b`}},
 		{"qualifiedName", "# @type: qualifiedName\na: b", []string{`a/b`, `a.b/C_d.e`, `"1"`}, []string{`""`, `a/`, `/a`, `a/b/c`, `A/b`, `a/-b`, strings.Repeat("a", 64)}},
+		{"schedule", "# @type: schedule\na: 0 2 * * *", []string{`"*/15 0,12 31 12 6"`}, []string{`60 2 * * *`, `0 24 * * *`, `0 2 * *`, `"*/0 * * * *"`, `TZ=UTC 0 2 * * *`}},
 		{"cidr", "# @type: cidr\na: 0.0.0.0/0", []string{`10.0.0.0/8`, `255.255.255.255/32`, `"::/0"`, `"2001:db8::/32"`, `"1:2:3:4:5:6:7:8/128"`, `"::1/128"`, `"1:2:3:4:5:6:7::/64"`},
 			[]string{`10.0.0.0`, `10.0.0.0/33`, `256.0.0.0/8`, `10.0.0/8`, `01.0.0.0/8`, `"::/129"`, `"1::2::3/64"`, `"1:2:3:4:5:6:7:8:9/64"`, `"12345::/16"`, `""`}},
 		{"labels", "# @type: labels\na: {}", []string{`{a/b: c, d: ""}`}, []string{`{a: 1}`, `{a: "b c"}`, `{"a b": c}`, `{a: null}`, "{a: " + strings.Repeat("a", 64) + "}"}},

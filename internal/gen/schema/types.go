@@ -68,6 +68,15 @@ const (
 	maxInt32      = "2147483647"
 )
 
+// schedulePattern has no ranges, because no pattern can tell whether one ends before it begins.
+var schedulePattern = func() string {
+	var fields []string
+	for _, number := range []string{`[1-5]?[0-9]`, `1?[0-9]|2[0-3]`, `[1-9]|[12][0-9]|3[01]`, `[1-9]|1[0-2]`, `[0-6]`} {
+		fields = append(fields, fmt.Sprintf(`(\*|\*/[1-9][0-9]?|(%s)(,(%[1]s))*)`, number))
+	}
+	return "^" + strings.Join(fields, " ") + "$"
+}()
+
 // cidrPattern matches a network of either IP family, such as 10.0.0.0/8 and 2001:db8::/32.
 var cidrPattern = func() string {
 	const (
@@ -129,6 +138,8 @@ func namedType(name string) (*node, error) {
 		return bounded(entryPattern), nil
 	case "qualifiedName":
 		return bounded(qualifiedNamePattern), nil
+	case "schedule":
+		return text(schedulePattern), nil
 	case "cidr":
 		return text(cidrPattern), nil
 	case "labels":

@@ -153,6 +153,9 @@ func TestLaws(t *testing.T) {
 					entries = h.before
 				}
 				h.peers[rapid.IntRange(0, 2).Draw(t, "server")] = h.read(t, entries)
+				if h.present(t).InUse { // a round of restarts takes longer than a kubelet lags behind
+					h.before = h.servers
+				}
 			},
 			"a client starts": func(t *rapid.T) { h.clients = append(h.clients, h.read(t, h.servers)) },
 			"": func(t *rapid.T) {

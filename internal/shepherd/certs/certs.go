@@ -109,7 +109,11 @@ func (f Files) Unfit(host string, peers bool, now time.Time) string {
 		return "it expired at " + certificate.NotAfter.UTC().Format(time.RFC3339)
 	case certificate.VerifyHostname(host) != nil:
 		return "it is not for the name " + host
-	case peers && len(certificate.ExtKeyUsage) > 0 && !slices.Contains(certificate.ExtKeyUsage, x509.ExtKeyUsageClientAuth) && !slices.Contains(certificate.ExtKeyUsage, x509.ExtKeyUsageAny):
+	case !isFor(certificate, x509.ExtKeyUsageServerAuth):
+		return "it is not for servers (serverAuth)"
+	case peers && certificate.IsCA:
+		return "it is that of an authority (CA:TRUE), which peers refuse from each other"
+	case peers && !isFor(certificate, x509.ExtKeyUsageClientAuth):
 		return "it is not for clients (clientAuth), and peers are clients of each other"
 	case len(f.Authorities) == 0:
 		return "its Secret has no authority, as with ACME; peers need a private authority, because they authenticate each other as clients"
@@ -117,6 +121,10 @@ func (f Files) Unfit(host string, peers bool, now time.Time) string {
 		return "no authority of the same Secret has signed it"
 	}
 	return ""
+}
+
+func isFor(c *x509.Certificate, use x509.ExtKeyUsage) bool {
+	return len(c.ExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, use) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
 // Signers returns the fingerprints of the authorities that have signed a chain.

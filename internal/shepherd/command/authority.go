@@ -59,7 +59,7 @@ func (f *flags) publishing() {
 func (s *settings) publisher(client *kube.Client, events *kube.Recorder) trust.Publisher {
 	return trust.Publisher{
 		Kubernetes: client, Source: s.tls.source, Live: s.tls.secret, ConfigMap: s.tls.trustConfigMap, Entries: s.tls.entries,
-		Settings: trust.Settings{Domain: s.domain, Peers: s.tlsPeers, ClientDelay: s.tls.clientDelay},
+		Settings: trust.Settings{Domain: s.domain, Names: s.tls.names, Peers: s.tlsPeers, ClientDelay: s.tls.clientDelay},
 		Event:    events.Event, Log: s.log,
 	}
 }

@@ -20,6 +20,7 @@ func checkCommand(b builder) *cobra.Command {
 	define := func(f *flags) {
 		s := f.settings
 		f.looking()
+		f.store()
 		f.StringVar(&s.lease, "lease", "", "Lease of the stop permit (default: the StatefulSet's name with -stop)")
 		f.StringVar(&s.upgrade, "upgrade", "", "tag of an image: check whether an upgrade to it can begin now, and nothing else")
 		f.IntVar(&s.replicas, "replicas", -1, "minimum number of peers")
@@ -105,6 +106,7 @@ func checkUpgrade(ctx context.Context, s *settings) error {
 			}
 			continue
 		}
+		upgrade.Findings = append(upgrade.Findings, s.lastVerified(ctx))
 		if err := s.printf("%s", upgrade.Text()); err != nil || upgrade.Ready() {
 			return err
 		}

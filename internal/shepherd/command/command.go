@@ -39,15 +39,19 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("shepherd", "Starts, updates, scales and repairs a Qdrant cluster without losing a shard", version)
 	for _, add := range []func(builder) *cobra.Command{
-		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, scaleCommand, acceptLossCommand, recoverMajorityCommand, auditCommand, certificatesCommand, generateKeyCommand, generateCertificateCommand,
+		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, scaleCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
+		backupCommand, backupsCommand, restoreCommand, verifyCommand, pruneCommand, certificatesCommand, generateKeyCommand, generateCertificateCommand,
 	} {
-		root.AddCommand(add(builder{process}))
+		root.AddCommand(add(builder{process, version}))
 	}
 	return root
 }
 
 // builder creates sub-commands whose flags can also be set by environment variables.
-type builder struct{ process Process }
+type builder struct {
+	process Process
+	version string
+}
 
 // command returns a sub-command: define defines its flags, run receives their values.
 func (b builder) command(use, short string, args cobra.PositionalArgs, define func(*flags), run func(context.Context, *settings, []string) error) *cobra.Command {
@@ -85,6 +89,9 @@ func untilStopped(ctx context.Context, err error) error {
 // daemons log to standard output, which they use for nothing else; commands for people log to standard error.
 var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "proxy-metrics": true}
 
+// jobs take long, so they log their progress too.
+var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true}
+
 func (s *settings) setLog(command string) error {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
@@ -93,7 +100,7 @@ func (s *settings) setLog(command string) error {
 	to := s.process.Err
 	if daemons[command] {
 		to = s.process.Out
-	} else if level < slog.LevelWarn {
+	} else if level < slog.LevelWarn && !jobs[command] {
 		level = slog.LevelWarn // people want the result, not the progress
 	}
 	options := &slog.HandlerOptions{Level: level}

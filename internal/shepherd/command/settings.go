@@ -54,13 +54,20 @@ type settings struct {
 	timeout                 time.Duration
 	secretKeys              []string
 
-	tls tlsSettings
+	tls    tlsSettings
+	backup backupSettings
 }
 
 func (f *flags) cluster() {
 	s := f.settings
 	f.must(&s.statefulSet, "statefulset", "name of the StatefulSet")
 	f.must(&s.domain, "domain", "domain of the pods: POD.DOMAIN is the host name of a pod")
+	f.access()
+}
+
+// access defines how to talk to a server.
+func (f *flags) access() {
+	s := f.settings
 	f.StringVar(&s.scheme, "scheme", "http", "scheme of the REST API: http or https")
 	f.StringVar(&s.caFile, "ca-file", "", "file with the certificate authorities that signed the servers' certificates")
 	f.StringVar(&s.apiKeyFile, "api-key-file", "", "file with the API key, read again when it changes; without it, SHEPHERD_API_KEY is the key")

@@ -33,6 +33,7 @@ func tendCommand(b builder) *cobra.Command {
 		f.StringVar(&s.transferMethod, "transfer-method", "", "stream_records, snapshot or wal_delta (default: the server decides)")
 		s.tls.define(f)
 		f.publishing()
+		f.monitoring()
 		f.BoolVar(&s.dryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
 	}
 	return b.command("tend", "Drain, repair and balance the whole cluster (one leader at a time)", commandline.Arguments(0, 0), define, runTend)
@@ -72,6 +73,9 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 			if s.tls.trustConfigMap != "" {
 				leading.Go(func() error { return s.publisher(client, events).Run(ctx, registry) })
 			}
+			if s.backup.store.Bucket != "" {
+				leading.Go(func() error { return s.monitorBackups(ctx, client, registry) })
+			}
 			leading.Go(func() error { return s.tend(ctx, client, events, peers, planning, registry, pulse) })
 			return leading.Wait()
 		})
@@ -96,6 +100,7 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 		Method:     s.transferMethod,
 		DryRun:     s.dryRun,
 		Leading:    func() bool { return ctx.Err() == nil },
+		Copying:    s.backup.monitor.Busy,
 		Interval:   s.interval,
 		Confirm:    s.confirm,
 		Registerer: registry,

@@ -2,8 +2,10 @@ package kube
 
 import (
 	"context"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/scheme"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -33,22 +35,40 @@ func (c *Client) Recorder(component string) *Recorder {
 // It returns an error if it cannot read the StatefulSet's UID, without which `kubectl describe` would not show the
 // Event. It does not report whether the Event was written.
 func (r *Recorder) Event(ctx context.Context, warning bool, reason, message string) error {
-	set, err := r.client.StatefulSet(ctx)
+	event, err := r.client.event(ctx, warning)
+	if err == nil {
+		r.recorder.Event(&event.InvolvedObject, event.Type, reason, message)
+	}
+	return err
+}
+
+// Event writes an Event about the StatefulSet and waits for that, for a process that is about to end.
+func (c *Client) Event(ctx context.Context, warning bool, reason, message string) error {
+	event, err := c.event(ctx, warning)
 	if err != nil {
 		return err
 	}
-	kind := corev1.EventTypeNormal
-	if warning {
-		kind = corev1.EventTypeWarning
+	now := metav1.Now()
+	event.Name = fmt.Sprintf("%s.%x", c.names.StatefulSet, now.UnixNano())
+	event.Reason, event.Message, event.Source.Component = reason, message, "shepherd"
+	event.FirstTimestamp, event.LastTimestamp, event.Count = now, now, 1
+	ctx, cancel := bounded(ctx)
+	defer cancel()
+	if _, err := c.api.CoreV1().Events(c.names.Namespace).Create(ctx, event, metav1.CreateOptions{}); err != nil {
+		return fmt.Errorf("writing the Event %s: %w", reason, err)
 	}
-	r.recorder.Event(&corev1.ObjectReference{
-		APIVersion: "apps/v1",
-		Kind:       "StatefulSet",
-		Namespace:  r.client.names.Namespace,
-		Name:       r.client.names.StatefulSet,
-		UID:        types.UID(set.UID),
-	}, kind, reason, message)
 	return nil
+}
+
+func (c *Client) event(ctx context.Context, warning bool) (*corev1.Event, error) {
+	set, err := c.StatefulSet(ctx)
+	event := &corev1.Event{Type: corev1.EventTypeNormal, InvolvedObject: corev1.ObjectReference{
+		APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: c.names.Namespace, Name: c.names.StatefulSet, UID: types.UID(set.UID),
+	}}
+	if warning {
+		event.Type = corev1.EventTypeWarning
+	}
+	return event, err
 }
 
 // Close stops the recorder and drops Events that are not written yet.

@@ -37,6 +37,8 @@ type Facts struct {
 	// Relieve are the peers that have been over their quotas for long, Filled those that were a short while ago. This
 	// process knows them too.
 	Relieve, Filled map[clusterapi.PeerID]bool
+	// Copying is true while a backup or a restore runs.
+	Copying bool
 	// Speed is how many bytes of a shard a transfer moves in a second, as this process has seen; 0 if it has seen none.
 	Speed float64
 	// State is the data of the state ConfigMap; nil if it could not be read.

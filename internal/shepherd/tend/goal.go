@@ -31,7 +31,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	w.Repair = true
 	// Without the zones, balancing would undo the spread over them, and without the ConfigMap or the autoscaler it
 	// would refill a pod that is to be drained. What must be copied is copied all the same.
-	if calm(f) && f.zonesKnown() && f.NoState == "" && f.NoWish == "" && s.Strategy != "" {
+	if calm(f) && !f.Copying && f.zonesKnown() && f.NoState == "" && f.NoWish == "" && s.Strategy != "" {
 		w.Strategy = s.Strategy
 	}
 	staying, givenUp := f.StatefulSet.Replicas, f.givenUpPeers()

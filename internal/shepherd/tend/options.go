@@ -86,6 +86,8 @@ type Options struct {
 	// Leading reports whether this process still holds the leader's Lease; it is called before each change. It is nil
 	// without a Lease.
 	Leading func() bool
+	// Copying reports whether a backup or a restore runs, during which shards are not balanced. It may be nil.
+	Copying func() bool
 	// Interval is the time between two observations (3 s); Fast is the time while a move of this process is in
 	// progress (0.2 s).
 	Interval, Fast time.Duration

@@ -120,6 +120,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	p = facts.WithoutLostVoters(p)
 	facts.Wish = l.wish.last(facts.Wish, time.Now())
 	facts.Avoid, facts.Arrived, facts.Speed = l.targets.avoid(time.Now()), l.volumes.arrived(facts, p), l.speed
+	facts.Copying = l.o.Copying != nil && l.o.Copying()
 	l.fullness.look(p)
 	facts.Relieve, facts.Filled = l.fullness.forLong(p.At)
 	l.facts = facts

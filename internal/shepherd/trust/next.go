@@ -19,6 +19,8 @@ import (
 type Settings struct {
 	// Domain is that of the pods: POD.DOMAIN is a host name.
 	Domain string
+	// Names are further host names, by which the proxy knows the servers.
+	Names []string
 	// Peers is true if the peers use TLS between each other.
 	Peers bool
 	// ClientDelay is the time that clients have to read a new authority before a server uses it.
@@ -57,8 +59,12 @@ func (s Settings) Next(p Present, now time.Time) (Step, string) {
 	if len(pods) == 0 {
 		return Done, "" // without a pod, there is no name to check a certificate against
 	}
+	hosts := slices.Clone(s.Names)
 	for _, pod := range pods {
-		if why := p.Source.Unfit(pod+"."+s.Domain, s.Peers, now); why != "" {
+		hosts = append(hosts, pod+"."+s.Domain)
+	}
+	for _, host := range hosts {
+		if why := p.Source.Unfit(host, s.Peers, now); why != "" {
 			return Refuse, "the servers cannot use the certificate of the issuer: " + why
 		}
 	}

@@ -81,7 +81,7 @@ func (r *release) Certificates(context.Context) (map[string]certs.Report, error)
 func (r *release) publish() (Step, string) {
 	step, why, err := Publisher{
 		Kubernetes: r, Source: "source", Live: "live", Entries: Entries{"tls.crt", "tls.key", "ca.crt"},
-		Settings: Settings{Domain: "q.svc", Peers: true, ClientDelay: 10 * time.Minute},
+		Settings: Settings{Domain: "q.svc", Names: []string{"service.q.svc"}, Peers: true, ClientDelay: 10 * time.Minute},
 	}.Publish(r.t.Context(), r.now)
 	if !errors.Is(err, errCrash) {
 		require.NoError(r.t, err)
@@ -168,11 +168,14 @@ func TestRefusals(t *testing.T) {
 	first, second := authority.Issue(t, servers), authority.Issue(t, servers)
 	r := newRelease(t, first)
 	for reason, entries := range map[string]map[string][]byte{
-		"does not exist":             nil,
-		"ACME":                       {"tls.crt": second.Chain, "tls.key": second.Key},
-		"does not match":             {"tls.crt": second.Chain, "tls.key": first.Key, "ca.crt": authority.PEM},
-		"not for the name q-1.q.svc": authority.Issue(t, x509.Certificate{DNSNames: []string{"q-0.q.svc"}}).Files(),
-		"clientAuth":                 authority.Issue(t, x509.Certificate{DNSNames: servers.DNSNames, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}).Files(),
+		"does not exist":                 nil,
+		"ACME":                           {"tls.crt": second.Chain, "tls.key": second.Key},
+		"does not match":                 {"tls.crt": second.Chain, "tls.key": first.Key, "ca.crt": authority.PEM},
+		"not for the name q-1.q.svc":     authority.Issue(t, x509.Certificate{DNSNames: []string{"q-0.q.svc", "service.q.svc"}}).Files(),
+		"not for the name service.q.svc": authority.Issue(t, x509.Certificate{DNSNames: []string{"q-0.q.svc", "q-1.q.svc", "q-2.q.svc"}}).Files(),
+		"serverAuth":                     authority.Issue(t, x509.Certificate{DNSNames: servers.DNSNames, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}).Files(),
+		"CA:TRUE":                        authority.Issue(t, x509.Certificate{DNSNames: servers.DNSNames, IsCA: true, BasicConstraintsValid: true}).Files(),
+		"clientAuth":                     authority.Issue(t, x509.Certificate{DNSNames: servers.DNSNames, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}).Files(),
 	} {
 		r.secrets["source"] = entries
 		r.requireStep(Refuse, reason)

@@ -40,6 +40,13 @@ persistence:
   data: {storageClass: STORAGE-CLASS, labels: {claim: data}, annotations: {example.org/claim: data}}
   snapshots: {storageClass: slow, labels: {claim: snapshots}, annotations: {example.org/claim: snapshots}}
   audit: {enabled: true, storageClass: STORAGE-CLASS}
+backup:
+  enabled: true
+  window: 22:00-06:00
+  maxRate: 50Mi
+  store: {bucket: backups, endpoint: "https://s3.example.org:9000", region: eu-1, kmsKeyId: alias/backups}
+  encryption: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}
+  verify: {enabled: true, namespace: kube-public}
 storageClass: {create: true, name: STORAGE-CLASS, parameters: {type: gp3}, mountOptions: [noatime], annotations: {example.org/class: fast}}
 service: {type: NodePort, trafficDistribution: PreferSameZone, annotations: {example.org/service: clients}, sessionAffinity: {enabled: true}, ipFamilyPolicy: PreferDualStack, ipFamilies: [IP-FAMILIES], grpcAppProtocol: kubernetes.io/h2c}
 loadBalancer: {enabled: true, annotations: {example.org/lb: internal}, class: example.org/lb, sourceRanges: [10.0.0.0/8, "2001:db8::/32"]}

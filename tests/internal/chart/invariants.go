@@ -78,6 +78,9 @@ func (o Objects) workloads() []workload {
 		case *batchv1.Job:
 			template := &typed.Spec.Template
 			all = append(all, workload{object: object, meta: &template.ObjectMeta, pod: &template.Spec})
+		case *batchv1.CronJob:
+			template := &typed.Spec.JobTemplate.Spec.Template
+			all = append(all, workload{object: object, meta: &template.ObjectMeta, pod: &template.Spec})
 		case *corev1.Pod:
 			all = append(all, workload{object: object, meta: &typed.ObjectMeta, pod: &typed.Spec})
 		}
@@ -113,7 +116,7 @@ func (f *findings) names(o Objects) {
 		switch cluster := slices.Contains(clusterScoped, object.Kind); {
 		case cluster && meta.GetNamespace() != "":
 			f.addf(object, "has a namespace, and its kind has none")
-		case !cluster && meta.GetNamespace() != o.namespace:
+		case !cluster && meta.GetNamespace() != o.namespace && !strings.HasSuffix(meta.GetName(), "-verify"): // backup.verify.namespace
 			f.addf(object, "is in namespace %q, not in that of the release", meta.GetNamespace())
 		}
 

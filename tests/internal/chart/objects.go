@@ -34,6 +34,7 @@ var kinds = map[metav1.TypeMeta]func() metav1.Object{
 	{APIVersion: "apps/v1", Kind: "StatefulSet"}:                                              func() metav1.Object { return &appsv1.StatefulSet{} },
 	{APIVersion: "apps/v1", Kind: "Deployment"}:                                               func() metav1.Object { return &appsv1.Deployment{} },
 	{APIVersion: "batch/v1", Kind: "Job"}:                                                     func() metav1.Object { return &batchv1.Job{} },
+	{APIVersion: "batch/v1", Kind: "CronJob"}:                                                 func() metav1.Object { return &batchv1.CronJob{} },
 	{APIVersion: "v1", Kind: "ConfigMap"}:                                                     func() metav1.Object { return &corev1.ConfigMap{} },
 	{APIVersion: "v1", Kind: "Secret"}:                                                        func() metav1.Object { return &corev1.Secret{} },
 	{APIVersion: "v1", Kind: "Pod"}:                                                           func() metav1.Object { return &corev1.Pod{} },

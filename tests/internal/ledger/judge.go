@@ -28,10 +28,24 @@ type Peer struct {
 //
 // It repeats a bad verdict until Config.Settle is over.
 func (l *Ledger) Judge(ctx context.Context, peers []Peer) Verdict {
+	l.Stop()
+	return l.JudgeRestored(ctx, peers, time.Now(), time.Now())
+}
+
+// JudgeRestored is Judge for peers that hold a copy which was taken between two times. They must have every write that
+// was acknowledged before the first time, and none that was sent after the second.
+func (l *Ledger) JudgeRestored(ctx context.Context, peers []Peer, started, ended time.Time) Verdict {
 	report := l.Stop()
 	var writes []Write
 	for _, w := range l.writers {
-		writes = append(writes, w.writes...)
+		for i, write := range w.writes {
+			if w.ended[i].After(started) {
+				write.Outcome = Unknown
+			}
+			if !w.sent[i].After(ended) {
+				writes = append(writes, write)
+			}
+		}
 	}
 	deadline := time.Now().Add(l.config.Settle)
 	for {

@@ -32,6 +32,8 @@ type writer struct {
 	slots  []slot
 	fresh  uint64 // the next id nobody has used
 	writes []Write
+	// sent and ended have the times before the first attempt of each write, and after its last.
+	sent, ended []time.Time
 }
 
 type slot struct{ id, seq uint64 }
@@ -51,6 +53,7 @@ func (w *writer) freshSlot() slot {
 
 // next returns the id whose turn it is and the value to write.
 func (w *writer) next() (id, seq uint64) {
+	w.sent = append(w.sent, time.Now())
 	s := w.slots[w.turn%len(w.slots)]
 	return s.id, s.seq + 1
 }
@@ -61,6 +64,7 @@ func (w *writer) next() (id, seq uint64) {
 // weakly then rightly keeps the older value. Judged is such an id all the same.
 func (w *writer) record(id, seq uint64, r result) {
 	w.writes = append(w.writes, Write{ID: id, Seq: seq, Outcome: r.outcome})
+	w.ended = append(w.ended, time.Now())
 	place := w.turn % len(w.slots)
 	w.slots[place].seq = seq
 	if r.unresolved {

@@ -365,6 +365,22 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_certificate_pending", "", "1x600")},
 		silent: []string{tend("shepherd_certificate_pending", "", "0x10 1x60 0x530")},
 	},
+	"ShepherdBackupTooOld": {
+		fires:  []string{tend("shepherd_backup_newest_timestamp_seconds", "", "0x300") + tend("shepherd_backup_objective_seconds", `, objective="rpo"`, "600x300")},
+		silent: []string{tend("shepherd_backup_newest_timestamp_seconds", "", "0+60x300") + tend("shepherd_backup_objective_seconds", `, objective="rpo"`, "600x300"), tend("shepherd_backup_newest_timestamp_seconds", "", "0x300")},
+	},
+	"ShepherdBackupUnverified": {
+		fires:  []string{tend("shepherd_backup_verified_timestamp_seconds", "", "0x300") + tend("shepherd_backup_objective_seconds", `, objective="verify"`, "600x300")},
+		silent: []string{tend("shepherd_backup_verified_timestamp_seconds", "", "0+60x300") + tend("shepherd_backup_objective_seconds", `, objective="verify"`, "600x300"), tend("shepherd_backup_verified_timestamp_seconds", "", "0x300")},
+	},
+	"ShepherdRestoreTooSlow": {
+		fires:  []string{tend("shepherd_backup_restore_seconds", "", "700x300") + tend("shepherd_backup_objective_seconds", `, objective="rto"`, "600x300")},
+		silent: []string{tend("shepherd_backup_restore_seconds", "", "500x300") + tend("shepherd_backup_objective_seconds", `, objective="rto"`, "600x300"), tend("shepherd_backup_restore_seconds", "", "700x300")},
+	},
+	"ShepherdBackupFailed": {
+		fires:  []string{tend("shepherd_backup_failed", `, operation="verify"`, "1x90")},
+		silent: []string{tend("shepherd_backup_failed", `, operation="restore"`, "1x90"), tend("shepherd_backup_failed", `, operation="list"`, "0x10 1x5 0x70")},
+	},
 	"QdrantProxyDown": {
 		fires: []string{
 			proxy("up", "", "0x90") + proxy("up", `, pod="other"`, "0x90"),

@@ -98,6 +98,18 @@ var samples = parse(map[string][]string{
 	"preStopSeconds":                         {`0`, `10`, `100`},
 	"rollout.maxWait":                        {`30m`, `1s`, `1h`},
 	"rollout.permitFor":                      {`30s`, `1m`},
+	"backup.store.bucket":                    {`backups`, `a.b-1`},
+	"backup.store.endpoint":                  {`null`, `"http://a:1"`, `"https://a.b"`},
+	"backup.store.egress":                    {`[]`, `[{to: [{podSelector: {}}]}]`},
+	"backup.encryption.recipients":           {`[age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]`},
+	"backup.verify.namespace":                {`kube-public`},
+	"backup.partSize":                        {`5Mi`, `1Gi`},
+	"backup.resources.requests":              {`{}`, `{cpu: 1m, memory: 1Mi}`},
+	"backup.resources.limits":                {`{}`, `{memory: 1.5Gi}`},
+	"backup.verify.resources.requests":       {`{}`, `{cpu: 1m, memory: 1Mi}`},
+	"backup.verify.resources.limits":         {`{}`, `{memory: 1.5Gi}`},
+	"tls.mode":                               {`none`, `strict`},
+	"tls.clientDelay":                        {`2m`, `7d`},
 	"guard.enabled":                          {`false`},
 	"recovery.replaceLostVolumes":            {`false`},
 	"proxy.only":                             {`false`},
@@ -127,4 +139,4 @@ func parse(texts map[string][]string) map[string][]any {
 }
 
 // Base are values without which most of those that are drawn would be refused.
-const Base = `{auth: {existingSecret: keys}, tls: {existingSecret: certificate}, shepherd: {image: {repository: example.org/shepherd}}, ingress: {hosts: [{host: q.example.org}]}, gateway: {httpRoute: {parentRefs: [{name: g, sectionName: rest}]}, grpcRoute: {parentRefs: [{name: g, sectionName: grpc}]}}, strictMode: {enabled: true}, quotas: {enabled: true}, service: {type: NodePort}, loadBalancer: {sourceRanges: [0.0.0.0/0]}}`
+const Base = `{backup: {store: {bucket: backups}, encryption: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}, verify: {namespace: kube-public}}, auth: {existingSecret: keys}, tls: {existingSecret: certificate}, shepherd: {image: {repository: example.org/shepherd}}, ingress: {hosts: [{host: q.example.org}]}, gateway: {httpRoute: {parentRefs: [{name: g, sectionName: rest}]}, grpcRoute: {parentRefs: [{name: g, sectionName: grpc}]}}, strictMode: {enabled: true}, quotas: {enabled: true}, service: {type: NodePort}, loadBalancer: {sourceRanges: [0.0.0.0/0]}}`

@@ -14,12 +14,13 @@ Test it            helm test q -n qdrant-test
 
 Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.enabled)
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - network policy: any pod can connect to the port of the peers (networkPolicy.enabled)
   - disruption budget: node drains can evict all peers at the same time (podDisruptionBudget.enabled)
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
   - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
+  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)

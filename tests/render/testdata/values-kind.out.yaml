@@ -21,7 +21,8 @@ Clients that can connect (networkPolicy.clients)
         qdrant-client: "true"
 
 Protections that are off
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.enabled)
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
   - alerts (metrics.prometheusRule.enabled)
 
 If a pod does not become ready

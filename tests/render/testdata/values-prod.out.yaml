@@ -21,7 +21,8 @@ Clients that can connect (networkPolicy.clients)
         qdrant-client: "true"
 
 Protections that are off
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.enabled)
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
@@ -1347,6 +1348,72 @@ spec:
         expr: max by (namespace, job, pod) (shepherd_certificate_outdated{namespace="qdrant-test",
           job="q-shepherd"}) > 0
         for: 3h
+        labels:
+          severity: warning
+      - alert: ShepherdCertificatePending
+        annotations:
+          description: For 3 hours, shepherd has refused the certificate of the issuer,
+            or a change of the authority has not ended. The servers go on with the old
+            certificate until it expires.
+          runbook: /shepherd certificates gives the reason in the line Pending.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCertificatePending.md
+          summary: The certificate of the issuer does not reach the servers
+        expr: max by (namespace, job) (shepherd_certificate_pending{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 3h
+        labels:
+          severity: warning
+      - alert: ShepherdBackupTooOld
+        annotations:
+          description: The newest good backup in the store is older than backup.rpo, or
+            there is none.
+          runbook: /shepherd backups lists the store. Look at the CronJob and at the log
+            of its last Job, then take a backup by hand.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupTooOld.md
+          summary: There is no recent backup
+        expr: |-
+          time() - max by (namespace, job) (shepherd_backup_newest_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{namespace="qdrant-test", job="q-shepherd", objective="rpo"})
+        for: 30m
+        labels:
+          severity: critical
+      - alert: ShepherdBackupFailed
+        annotations:
+          description: A backup, a verification or a prune has failed, or shepherd cannot
+            list the store.
+          runbook: The Events of the StatefulSet and /shepherd backups have the error,
+            which names the cure.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupFailed.md
+          summary: The last {{ $labels.operation }} of the backups has failed
+        expr: max by (namespace, job, operation) (shepherd_backup_failed{namespace="qdrant-test",
+          job="q-shepherd", operation!="restore"}) > 0
+        for: 15m
+        labels:
+          severity: critical
+      - alert: ShepherdBackupUnverified
+        annotations:
+          description: The newest backup that was restored on trial is older than backup.verify.within,
+            or there is none.
+          runbook: Look at the Jobs in the namespace of backup.verify.namespace.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupUnverified.md
+          summary: No recent backup was verified
+        expr: |-
+          time() - max by (namespace, job) (shepherd_backup_verified_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{namespace="qdrant-test", job="q-shepherd", objective="verify"})
+        for: 1h
+        labels:
+          severity: warning
+      - alert: ShepherdRestoreTooSlow
+        annotations:
+          description: The last verification took {{ $value | humanizeDuration }}, which
+            is more than backup.rto.
+          runbook: Time a restore into a real cluster. Make it faster, or raise backup.rto.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdRestoreTooSlow.md
+          summary: A restore takes longer than its objective
+        expr: |-
+          max by (namespace, job) (shepherd_backup_restore_seconds{namespace="qdrant-test", job="q-shepherd"})
+            > max by (namespace, job) (shepherd_backup_objective_seconds{namespace="qdrant-test", job="q-shepherd", objective="rto"})
+        for: 1h
         labels:
           severity: warning
 ---

@@ -19,12 +19,13 @@ Clients that can connect (networkPolicy.clients)
   - podSelector: {}
 
 Protections that are off
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.enabled)
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
   - disruption budget: node drains can evict all peers at the same time (podDisruptionBudget.enabled)
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
   - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
+  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)
 

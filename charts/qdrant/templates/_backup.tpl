@@ -1,0 +1,160 @@
+{{/*
+Backups. The four Jobs have the same objects, so each template ranges over qdrant.backup.jobs.
+*/}}
+
+{{/* The name of the Lease, the ConfigMap and the Role of the Jobs. */}}
+{{- define "qdrant.backup.name" -}}
+{{ include "qdrant.fullname" . }}-backup
+{{- end }}
+
+{{/* The enabled Jobs as a list. Each has its command, name, namespace, the labels of its pods, and its values. */}}
+{{- define "qdrant.backup.jobs" -}}
+{{- $jobs := list -}}
+{{- $backup := .Values.backup -}}
+{{- range $command, $values := dict "backup" $backup "prune" $backup.prune "verify" $backup.verify "restore" $backup.restore -}}
+{{- if and $backup.enabled (dig "enabled" true $values) -}}
+{{- $app := printf "%s-%s" (include "qdrant.name" $) $command -}}
+{{- $jobs = append $jobs (dict
+  "command" $command
+  "name" (printf "%s-%s" (include "qdrant.fullname" $) $command)
+  "namespace" (get $values "namespace" | default $.Release.Namespace)
+  "labels" (dict "app" $app "app.kubernetes.io/name" $app "app.kubernetes.io/instance" $.Release.Name)
+  "values" (pick $values "schedule" "existingSecret" "serviceAccountAnnotations")) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $jobs -}}
+{{- end }}
+
+{{/*
+Variables of shepherd, without those that are null or empty.
+Usage: {{ include "qdrant.backup.variables" (dict "BUCKET" "b") }}
+*/}}
+{{- define "qdrant.backup.variables" -}}
+{{- $env := list -}}
+{{- range $name, $value := . -}}
+{{- if and (not (kindIs "invalid" $value)) (toString $value) -}}
+{{- $env = append $env (printf "- {name: SHEPHERD_%s, value: %s}" $name (toString $value | quote)) -}}
+{{- end -}}
+{{- end -}}
+{{- join "\n" $env -}}
+{{- end }}
+
+{{/* Where the backups are, for all Jobs and tend. */}}
+{{- define "qdrant.backup.storeEnv" -}}
+{{- $store := .Values.backup.store -}}
+{{- include "qdrant.backup.variables" (dict
+  "BUCKET" $store.bucket
+  "PREFIX" ($store.prefix | default (printf "%s/%s" .Release.Namespace (include "qdrant.fullname" .)))
+  "ENDPOINT" $store.endpoint
+  "REGION" $store.region
+  "PATH_STYLE" $store.pathStyle
+  "STORE_CA" $store.ca
+  "KMS_KEY" $store.kmsKeyId
+  "CREDENTIALS" ($store.cloudIdentity | ternary "" "/qdrant/backup")
+  "PUBLIC_KEYS" (join "," .Values.backup.publicKeys)
+  "BACKUP_OBJECT" (include "qdrant.backup.name" .)) -}}
+{{- end }}
+
+{{/*
+What one command needs besides. Durations are in seconds.
+Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
+*/}}
+{{- define "qdrant.backup.env" -}}
+{{- $b := .root.Values.backup -}}
+{{- $snapshots := .root.Values.persistence.snapshots -}}
+{{- $identity := $b.encryption.enabled | ternary "/qdrant/backup/identity" "" -}}
+{{- $rpo := include "qdrant.seconds" $b.rpo -}}
+{{- $all := dict
+  "tend" (dict
+    "RPO" $rpo
+    "RTO" (include "qdrant.seconds" $b.rto)
+    "VERIFY_WITHIN" ($b.verify.enabled | ternary (include "qdrant.seconds" $b.verify.within) ""))
+  "backup" (dict
+    "ENCRYPT" $b.encryption.enabled
+    "RECIPIENTS" ($b.encryption.enabled | ternary (join "," $b.encryption.recipients) "")
+    "SIGNING_KEY_FILE" (empty $b.publicKeys | ternary "" "/qdrant/backup/signing-key")
+    "COMPRESS" $b.compress
+    "PARALLEL" (int $b.parallel)
+    "PART_SIZE" $b.partSize
+    "MAX_RATE" $b.maxRate
+    "WINDOW" $b.window
+    "RESUME_WITHIN" (include "qdrant.seconds" $b.resumeWithin))
+  "prune" (dict
+    "RPO" $rpo
+    "KEEP_WITHIN" (include "qdrant.seconds" $b.retention.within)
+    "KEEP_LAST" (int $b.retention.last)
+    "KEEP_DAILY" (int $b.retention.daily)
+    "KEEP_WEEKLY" (int $b.retention.weekly)
+    "MAX_SHRINK" (int $b.retention.maxShrinkPercent))
+  "restore" (dict
+    "IDENTITY_FILE" $identity
+    "PARALLEL" (int $b.parallel)
+    "PATIENCE" "30m"
+    "SNAPSHOTS_SIZE" ($snapshots.enabled | ternary $snapshots.size ""))
+  "verify" (dict
+    "IDENTITY_FILE" $identity
+    "URL" "http://127.0.0.1:6333") -}}
+{{ include "qdrant.backup.storeEnv" .root }}
+{{ include "qdrant.backup.variables" (get $all .command) }}
+{{- end }}
+
+{{/* Egress to the store. */}}
+{{- define "qdrant.backup.egress" -}}
+{{- with .Values.backup.store -}}
+{{- if .egress -}}
+{{ toYaml .egress }}
+{{- else -}}
+- ports:
+    - {port: {{ include "qdrant.backup.port" $ }}, protocol: TCP}
+{{- if .cloudIdentity }}
+# The agent of EKS Pod Identity, and the metadata service.
+- to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: 169.254.169.254/32}}]
+  ports:
+    - {port: 80, protocol: TCP}
+{{- end }}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- define "qdrant.backup.port" -}}
+{{- $endpoint := .Values.backup.store.endpoint | default "" -}}
+{{- regexFind ":[0-9]+$" $endpoint | trimPrefix ":" | default (hasPrefix "http:" $endpoint | ternary "80" "443") | atoi -}}
+{{- end }}
+
+{{/* The server into which the verify Job restores: a cluster of one, because shard keys need cluster mode. */}}
+{{- define "qdrant.backup.scratchServer" -}}
+- name: scratch
+  image: {{ include "qdrant.image" . }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  # A native sidecar ends with the Job.
+  restartPolicy: Always
+  command: [/bin/bash, -c, 'ulimit -Sn "$(ulimit -Hn)" && exec /qdrant/qdrant --uri http://127.0.0.1:6335']
+  workingDir: /scratch
+  env:
+    # It has no key, so it listens only inside the pod.
+    - {name: QDRANT__SERVICE__HOST, value: 127.0.0.1}
+    - {name: QDRANT__CLUSTER__ENABLED, value: "true"}
+    - {name: QDRANT__TELEMETRY_DISABLED, value: "true"}
+    - {name: QDRANT__LOGGER__FORMAT, value: json}
+    - {name: QDRANT__LOG_LEVEL, value: WARN}
+  resources:
+    {{- include "qdrant.resources" .Values.backup.verify.resources | nindent 4 }}
+  securityContext:
+    {{- toYaml .Values.securityContext | nindent 4 }}
+  volumeMounts:
+    - {name: scratch, mountPath: /scratch}
+{{- end }}
+
+{{- define "qdrant.backup.scratchVolume" -}}
+- name: scratch
+  ephemeral:
+    volumeClaimTemplate:
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.backup.verify.storageClass }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.backup.verify.size | quote }}
+{{- end }}

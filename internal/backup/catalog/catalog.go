@@ -1,0 +1,367 @@
+// Package catalog is the layout of backups in a store. Backups share no objects, and a later fact is a new object, so
+// that object lock works.
+//
+//	v1/data/ID/NAME-RANDOM.tar.zst.age       the snapshot of a shard
+//	v1/data/ID/contents-RANDOM.json.zst.age  Contents
+//	v1/progress/ID/NAME.json                 a shard is stored; for a backup that continues
+//	v1/manifests/ID.json                     Manifest
+//	v1/verified/ID/TIME.json                 Verification
+//	v1/fingerprints/ID.json                  Fingerprints, of the first verification
+//	v1/accepted/ID.json                      a person accepts that the data has shrunk
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
+)
+
+const (
+	data         = "v1/data/"
+	progress     = "v1/progress/"
+	manifests    = "v1/manifests/"
+	verified     = "v1/verified/"
+	fingerprints = "v1/fingerprints/"
+	accepted     = "v1/accepted/"
+)
+
+// Bounds for what is read into memory: documents of a fixed shape, and those with about 1 KiB for each shard.
+const (
+	maxSmall = 16 << 10
+	maxLarge = 64 << 20
+)
+
+func file(folder string, id ID) string { return folder + string(id) + ".json" }
+
+func under(folder string, id ID) string { return folder + string(id) + "/" }
+
+// Catalog has the backups of one cluster.
+type Catalog struct {
+	Store *store.Store
+	Keys  Keys
+}
+
+// Backup is a backup that has a manifest.
+type Backup struct {
+	Manifest
+	// Invalid says why the manifest cannot be trusted. Then only ID and Started are set.
+	Invalid string `json:"invalid,omitempty"`
+	// Verification is the latest one, or nil.
+	Verification *Verification `json:"verification,omitempty"`
+	// Fingerprinted is true if any verification has passed, Accepted if a person has accepted a shrink.
+	Fingerprinted bool `json:"fingerprinted"`
+	Accepted      bool `json:"shrinkAccepted,omitempty"`
+}
+
+// Verified reports whether the latest verification passed.
+func (b Backup) Verified() bool {
+	return b.Invalid == "" && b.Verification != nil && b.Verification.Problem == ""
+}
+
+// Problem returns what is known to be wrong with the backup, or "".
+func (b Backup) Problem() string {
+	if b.Invalid == "" && b.Verification != nil && !b.Verification.Inconclusive {
+		return b.Verification.Problem
+	}
+	return b.Invalid
+}
+
+// Backups are in order of their starts, the oldest first.
+type Backups []Backup
+
+// Newest returns the last backup that meets a condition.
+func (l Backups) Newest(meets func(Backup) bool) (Backup, bool) {
+	for _, b := range slices.Backward(l) {
+		if meets(b) {
+			return b, true
+		}
+	}
+	return Backup{}, false
+}
+
+// List returns all backups, or an error if the store withholds anything about them.
+func (c Catalog) List(ctx context.Context) (Backups, error) { return c.ListOnly(ctx, "") }
+
+// ListOnly is List for one backup, so that an unreadable other one does not matter. An empty ID means all.
+func (c Catalog) ListOnly(ctx context.Context, only ID) (Backups, error) {
+	index := map[string]map[ID]string{}
+	for _, folder := range []string{manifests, verified, fingerprints, accepted} {
+		var err error
+		if index[folder], err = c.lastKeys(ctx, folder); err != nil {
+			return nil, err
+		}
+	}
+	var list Backups
+	for id := range index[manifests] {
+		if only != "" && id != only {
+			continue
+		}
+		list = append(list, Backup{Manifest: Manifest{Summary: Summary{ID: id, Started: id.Time()}}, Fingerprinted: index[fingerprints][id] != "", Accepted: index[accepted][id] != ""})
+	}
+	reading, ctx := errgroup.WithContext(ctx)
+	reading.SetLimit(16)
+	for i := range list {
+		reading.Go(func() error { return c.read(ctx, &list[i], index[verified][list[i].ID]) })
+	}
+	if err := reading.Wait(); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(list, func(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.ID, b.ID)) })
+	return list, nil
+}
+
+// lastKeys returns the last key of each backup in a folder.
+func (c Catalog) lastKeys(ctx context.Context, folder string) (map[ID]string, error) {
+	objects, err := c.Store.List(ctx, folder)
+	keys := map[ID]string{}
+	for _, object := range objects {
+		name, _, _ := strings.Cut(strings.TrimPrefix(object.Key, folder), "/")
+		if id := ID(strings.TrimSuffix(name, ".json")); !id.Time().IsZero() {
+			keys[id] = max(keys[id], object.Key)
+		}
+	}
+	return keys, err
+}
+
+func (c Catalog) read(ctx context.Context, b *Backup, verification string) error {
+	text, err := c.Store.Get(ctx, file(manifests, b.ID), maxSmall)
+	if err != nil {
+		return err
+	}
+	var m Manifest
+	switch err := c.Keys.open(text, &m); {
+	case err != nil:
+		b.Invalid = "its manifest is invalid: " + err.Error()
+	case m.ID != b.ID || m.Started.Sub(b.Started).Abs() > time.Second:
+		b.Invalid = "its manifest is that of another backup"
+	default:
+		b.Manifest = m
+	}
+	if verification == "" {
+		return nil
+	}
+	if text, err = c.Store.Get(ctx, verification, maxSmall); err != nil {
+		return err
+	}
+	if b.Verification = new(Verification); json.Unmarshal(text, b.Verification) != nil || b.Verification.At.IsZero() {
+		b.Verification.Problem = verification + " cannot be read"
+	}
+	return nil
+}
+
+// Unfinished returns the backups that have objects and no manifest, the oldest first, and the newest ID that has one.
+func (c Catalog) Unfinished(ctx context.Context) (ids []ID, newest ID, err error) {
+	names, err := c.Store.Folders(ctx, data)
+	if err != nil {
+		return nil, "", err
+	}
+	complete, err := c.lastKeys(ctx, manifests)
+	if err != nil {
+		return nil, "", err
+	}
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		if id := ID(name); complete[id] != "" {
+			newest = id
+		} else if !id.Time().IsZero() {
+			ids = append(ids, id)
+		}
+	}
+	return ids, newest, nil
+}
+
+// Abandoned returns the unfinished backups that never had a manifest. One whose manifest is hidden by a delete marker
+// can be brought back.
+func (c Catalog) Abandoned(ctx context.Context) ([]ID, error) {
+	ids, _, err := c.Unfinished(ctx)
+	if err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	versions, err := c.Store.Versions(ctx, manifests)
+	return slices.DeleteFunc(ids, func(id ID) bool {
+		return slices.ContainsFunc(versions, func(o store.Object) bool { return o.Key == file(manifests, id) })
+	}), err
+}
+
+// Write stores what produce writes as a new object of a backup. kind is the extension of the stream, such as ".tar".
+func (c Catalog) Write(ctx context.Context, id ID, name, kind string, format archive.Format, produce func(io.Writer) error) (o Object, err error) {
+	o.Key = under(data, id) + name + "-" + random() + kind + format.Extension()
+	o.Stored, err = c.Store.Upload(ctx, o.Key, func(to io.Writer) (err error) {
+		o.Digest, err = format.Pack(to, produce)
+		return err
+	})
+	return o, err
+}
+
+// Read writes the stream of an object; see archive.Identities.Unpack.
+func (c Catalog) Read(ctx context.Context, to io.Writer, o Object, identities archive.Identities) error {
+	from := c.Store.Open(ctx, o.Key)
+	defer func() { _ = from.Close() }()
+	return identities.Unpack(to, from, o.Key, o.Digest)
+}
+
+// Sizes returns the size of each object of a backup by its key.
+func (c Catalog) Sizes(ctx context.Context, id ID) (map[string]int64, error) {
+	objects, err := c.Store.List(ctx, under(data, id))
+	sizes := map[string]int64{}
+	for _, object := range objects {
+		sizes[object.Key] = object.Size
+	}
+	return sizes, err
+}
+
+// CheckObjects returns an error that names the first shard whose object is missing or has another size.
+func (c Catalog) CheckObjects(ctx context.Context, id ID, collections []Collection) error {
+	sizes, err := c.Sizes(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, collection := range collections {
+		for _, s := range collection.Shards {
+			if size, found := sizes[s.Object.Key]; !found || size != s.Object.Stored {
+				return archive.Damaged("the object of shard %s/%d is missing or has another size: %s%s", collection.Name, s.ID, c.Store, s.Object.Key)
+			}
+		}
+	}
+	return nil
+}
+
+// NoteProgress records that the snapshot that Write stored under a name is good.
+func (c Catalog) NoteProgress(ctx context.Context, id ID, name string, s Snapshot) error {
+	return c.putSigned(ctx, under(progress, id)+name+".json", s)
+}
+
+// Progress returns the snapshots that an unfinished backup has, by their names.
+func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, error) {
+	notes, err := c.Store.List(ctx, under(progress, id))
+	if err != nil {
+		return nil, err
+	}
+	sizes, err := c.Sizes(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	snapshots := map[string]Snapshot{}
+	for _, note := range notes {
+		text, err := c.Store.Get(ctx, note.Key, maxSmall)
+		if err != nil {
+			return nil, err
+		}
+		var s Snapshot
+		name := strings.TrimSuffix(path.Base(note.Key), ".json")
+		if c.Keys.open(text, &s) == nil && strings.HasPrefix(s.Object.Key, under(data, id)+name) && sizes[s.Object.Key] == s.Object.Stored {
+			snapshots[name] = s
+		}
+	}
+	return snapshots, nil
+}
+
+// Commit completes a backup whose shards are all in the store.
+func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.Format) error {
+	id := contents.Summary.ID
+	if err := c.CheckObjects(ctx, id, contents.Collections); err != nil {
+		return err
+	}
+	object, err := c.Write(ctx, id, "contents", ".json", format, func(to io.Writer) error { return json.NewEncoder(to).Encode(contents) })
+	if err != nil {
+		return err
+	}
+	if object.Bytes > maxLarge {
+		return fmt.Errorf("the description of the collections has more than %d MiB, which a restore would refuse", maxLarge>>20)
+	}
+	return c.putSigned(ctx, file(manifests, id), Manifest{Summary: contents.Summary, Contents: object})
+}
+
+// Contents reads the contents of a backup.
+func (c Catalog) Contents(ctx context.Context, b Backup, identities archive.Identities) (contents Contents, err error) {
+	if b.Invalid != "" {
+		return contents, errors.New(b.Invalid)
+	}
+	b.Contents.Bytes = min(b.Contents.Bytes, maxLarge)
+	var text bytes.Buffer
+	if err := c.Read(ctx, &text, b.Contents, identities); err != nil {
+		return contents, err
+	}
+	if err := json.Unmarshal(text.Bytes(), &contents); err != nil {
+		return contents, fmt.Errorf("reading %s: %w", b.Contents.Key, err)
+	}
+	if contents.Summary != b.Summary {
+		return contents, archive.Damaged("its manifest does not match its contents: somebody has changed it")
+	}
+	return contents, nil
+}
+
+// Fingerprints returns those of the first verification of a backup, or nil.
+func (c Catalog) Fingerprints(ctx context.Context, b Backup) (f Fingerprints, err error) {
+	if !b.Fingerprinted {
+		return nil, nil
+	}
+	text, err := c.Store.Get(ctx, file(fingerprints, b.ID), maxLarge)
+	if err == nil {
+		err = json.Unmarshal(text, &f)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the fingerprints: %w", err)
+	}
+	return f, nil
+}
+
+// NoteVerification records a verification, and the fingerprints if it is the first one that passed.
+func (c Catalog) NoteVerification(ctx context.Context, b Backup, v Verification, f Fingerprints) error {
+	if v.Problem == "" && !b.Fingerprinted {
+		if err := c.put(ctx, file(fingerprints, b.ID), f); err != nil {
+			return err
+		}
+	}
+	v.Problem = v.Problem[:min(len(v.Problem), maxSmall/8)]
+	return c.put(ctx, under(verified, b.ID)+v.At.UTC().Format("20060102T150405.000Z")+".json", v)
+}
+
+// AcceptShrink records that a backup rightly has much less data than those before it.
+func (c Catalog) AcceptShrink(ctx context.Context, id ID) error {
+	return c.put(ctx, file(accepted, id), map[string]time.Time{"at": time.Now().UTC()})
+}
+
+// Delete deletes a backup. The manifest goes first, so that no part of a backup passes for a whole one. The data goes
+// last, so that Unfinished finds the rest after an interruption.
+func (c Catalog) Delete(ctx context.Context, id ID) error {
+	for _, folder := range []string{manifests, progress, verified, fingerprints, accepted, data} {
+		if err := c.Store.Delete(ctx, folder+string(id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AbortUploads deletes the parts that processes left which were killed before a time.
+func (c Catalog) AbortUploads(ctx context.Context, before time.Time) (int, error) {
+	return c.Store.AbortUploads(ctx, data, before)
+}
+
+func (c Catalog) putSigned(ctx context.Context, key string, document any) error {
+	s, err := c.Keys.sign(document)
+	if err != nil {
+		return fmt.Errorf("encoding %s: %w", key, err)
+	}
+	return c.put(ctx, key, s)
+}
+
+func (c Catalog) put(ctx context.Context, key string, document any) error {
+	text, err := json.Marshal(document)
+	if err != nil {
+		return fmt.Errorf("encoding %s: %w", key, err)
+	}
+	return c.Store.Put(ctx, key, text)
+}

@@ -1,0 +1,140 @@
+package catalog
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// ID names a backup, such as 20261224T020000Z-k3f9. IDs sort by time.
+type ID string
+
+const timeLayout = "20060102T150405Z"
+
+var idPattern = regexp.MustCompile(`^[0-9]{8}T[0-9]{6}Z-[a-z0-9]{4}$`)
+
+// NewID returns the ID of a backup that begins at a time.
+func NewID(at time.Time) ID { return ID(at.UTC().Format(timeLayout) + "-" + random()) }
+
+func random() string { return strings.ToLower(rand.Text()[:4]) }
+
+// Time returns when the backup began. It is zero for a text that is no ID.
+func (id ID) Time() time.Time {
+	if !idPattern.MatchString(string(id)) {
+		return time.Time{}
+	}
+	at, _ := time.Parse(timeLayout, string(id[:len(timeLayout)]))
+	return at
+}
+
+// Summary is what everybody who can read the bucket may know about a backup. It has no names.
+type Summary struct {
+	ID ID `json:"id"`
+	// The backup has every write that was acknowledged before Started, and none that was sent after Ended.
+	Started time.Time `json:"started"`
+	Ended   time.Time `json:"ended"`
+	// Server is the newest version of Qdrant among the peers, Shepherd the version that wrote the backup.
+	Server      string `json:"server"`
+	Shepherd    string `json:"shepherd"`
+	Collections int    `json:"collections"`
+	Shards      int    `json:"shards"`
+	Points      int64  `json:"points"`
+	// Stored counts the bytes of the shards' objects.
+	Stored int64 `json:"stored"`
+}
+
+// Manifest is written last: a backup without one does not exist.
+type Manifest struct {
+	Summary
+	// Contents is the object with the Contents, which is encrypted as the shards are.
+	Contents Object `json:"contents"`
+}
+
+// Object is a packed stream in the store.
+type Object struct {
+	Key    string `json:"key"`
+	Stored int64  `json:"stored"`
+	archive.Digest
+}
+
+// Contents is all that a restore needs besides the shards.
+type Contents struct {
+	// Summary repeats that of the manifest, so that a change to either is noticed.
+	Summary     Summary      `json:"summary"`
+	Collections []Collection `json:"collections"`
+}
+
+// Collection is a collection in a backup.
+type Collection struct {
+	Name string `json:"name"`
+	clusterapi.Definition
+	Aliases []string `json:"aliases"`
+	// Shards are in order of their ids.
+	Shards []Shard `json:"shards"`
+}
+
+// Shard is a shard in a backup.
+type Shard struct {
+	ID clusterapi.ShardID `json:"id"`
+	// Key is its shard key, a JSON string or number. Replicas is how many it had: a key has a factor of its own.
+	Key      json.RawMessage `json:"shardKey,omitempty"`
+	Replicas int             `json:"replicas"`
+	Snapshot
+}
+
+// Snapshot is the copy of one replica.
+type Snapshot struct {
+	Object  Object    `json:"object"`
+	Started time.Time `json:"started"`
+	Ended   time.Time `json:"ended"`
+	Points  Counts    `json:"points"`
+}
+
+// Counts are the points of a replica right before and right after the server froze it for the snapshot.
+type Counts struct {
+	Before int64 `json:"before"`
+	After  int64 `json:"after"`
+	// Estimated is true if the server could not count exactly.
+	Estimated bool `json:"estimated,omitempty"`
+}
+
+// Check returns an error if a restored shard cannot have so many points. Points may have come and gone between the two
+// counts, so there is a margin: 1 %, and more if the counts show writes. Only a fingerprint is exact.
+func (c Counts) Check(points int64) error {
+	least, most := min(c.Before, c.After), max(c.Before, c.After)
+	margin := (most + 99) / 100
+	if least != most {
+		margin += most - least + 100
+	}
+	if c.Estimated && points >= least/2-margin || points >= least-margin && points <= most+margin {
+		return nil
+	}
+	return fmt.Errorf("it has %d points, but the source had %d to %d", points, least, most)
+}
+
+// Verification is the result of one attempt to restore a backup into a scratch server.
+type Verification struct {
+	At time.Time `json:"at"`
+	// Problem is empty if the backup is good.
+	Problem string `json:"problem,omitempty"`
+	// Inconclusive is true if the problem may be one of the scratch server, the identity or the way to the store.
+	Inconclusive bool `json:"inconclusive,omitempty"`
+	// Seconds is how long the restore took, Server the version of the scratch server.
+	Seconds float64 `json:"seconds"`
+	Server  string  `json:"server"`
+}
+
+// Fingerprint identifies the ids and payloads of a shard.
+type Fingerprint struct {
+	Points int64  `json:"points"`
+	SHA256 string `json:"sha256"`
+}
+
+// Fingerprints has the fingerprint of each shard of a backup, by the key of its object.
+type Fingerprints map[string]Fingerprint

@@ -1,0 +1,121 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// replica is a restored copy of a shard.
+type replica struct {
+	peer       *clusterapi.Client
+	collection string
+	shard      clusterapi.ShardID
+}
+
+func (r replica) String() string { return fmt.Sprintf("shard %s/%d", r.collection, r.shard) }
+
+// fill restores shards into a collection, and calls then with one replica of each.
+func (j Job) fill(ctx context.Context, p Plan, t Target, shards []catalog.Shard, then func(context.Context, catalog.Shard, replica) error) error {
+	_, ids, err := layout(t.Collection)
+	if err != nil {
+		return err
+	}
+	return inParallel(ctx, j.Parallel, shards, func(ctx context.Context, s catalog.Shard) error {
+		at, damaged := replica{collection: t.As, shard: ids[s.ID]}, 0
+		return j.Cluster.retry(ctx, func() (err error) {
+			if at.peer, err = j.fillShard(ctx, p, s, at); err == nil {
+				err = then(ctx, s, at)
+			}
+			if errors.Is(err, archive.ErrDamaged) {
+				damaged++ // the first time, it may have been the network
+			}
+			switch {
+			case err == nil:
+				j.Progress.Done.Add(1)
+			case damaged > 1, errors.Is(err, store.ErrNotFound):
+				return refuse("%s: %w (restore another backup)", at, err)
+			case errors.Is(err, store.ErrDenied), errors.Is(err, archive.ErrIdentity):
+				return refusal{err}
+			case ctx.Err() == nil:
+				j.Log.Warn("restoring " + at.String() + ": " + err.Error())
+			}
+			return err
+		})
+	})
+}
+
+// fillShard sends a snapshot to all replicas of a shard at once, so that no transfers are needed afterwards. It returns
+// the peer of one of them.
+func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica) (one *clusterapi.Client, err error) {
+	before, err := j.Cluster.replicas(ctx, at.collection, at.shard)
+	switch {
+	case errors.Is(err, errGone):
+		return nil, refuse("%s: %w", at, err)
+	case err != nil:
+		return nil, err
+	case !before.settled:
+		return nil, fmt.Errorf("%s has a replica that is not Active, or a transfer: see shepherd status", at)
+	}
+	if err := j.send(ctx, p, s, at, before); err != nil {
+		return nil, err
+	}
+	// A transfer that began before the upload would carry the empty shard.
+	after, err := j.Cluster.replicas(ctx, at.collection, at.shard)
+	if err != nil {
+		return nil, err
+	}
+	if !after.settled || !maps.EqualFunc(before.active, after.active, func(_, _ *clusterapi.Client) bool { return true }) {
+		return nil, fmt.Errorf("the replicas of %s changed while it was restored", at)
+	}
+	for _, one = range after.active {
+		points, exact, err := count(ctx, one, at.collection, at.shard)
+		if err != nil {
+			return nil, err
+		}
+		s.Points.Estimated = s.Points.Estimated || !exact
+		if err := j.differs(p, at.String(), s.Points.Check(points)); err != nil {
+			return nil, err
+		}
+	}
+	return one, nil
+}
+
+// unpackRate is the least number of bytes that a server is expected to unpack and load in a second.
+const unpackRate = 2 << 20
+
+// send downloads a snapshot once. No upload ends before the hash of the snapshot is known to be right.
+func (j Job) send(ctx context.Context, p Plan, s catalog.Shard, at replica, to replicas) error {
+	ctx, meter, stop := j.Progress.meter(ctx)
+	defer stop()
+	// Each upload runs to its end: Qdrant 1.18 goes on with a recovery that its client has abandoned.
+	var uploads errgroup.Group
+	var pipes []*io.PipeWriter
+	writers := []io.Writer{meter}
+	for _, peer := range to.active {
+		reader, writer := io.Pipe()
+		pipes, writers = append(pipes, writer), append(writers, writer)
+		uploads.Go(func() error {
+			err := peer.UploadShard(ctx, at.collection, at.shard, reader)
+			_ = reader.CloseWithError(err)
+			return err
+		})
+	}
+	err := j.Catalog.Read(ctx, io.MultiWriter(writers...), s.Object, p.options.Identities)
+	for _, pipe := range pipes {
+		_ = pipe.CloseWithError(err)
+	}
+	meter.stall.Reset(stallTimeout + time.Duration(s.Object.Bytes/unpackRate)*time.Second)
+	return cmp.Or(err, uploads.Wait())
+}

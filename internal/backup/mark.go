@@ -1,0 +1,86 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// markField in the metadata of a collection has its mark.
+const markField = "shepherd-restore"
+
+// mark shows that a restore has created a collection, and how far it has come. It is part of the request that creates
+// the collection, so a restore never takes somebody else's collection for its own.
+type mark struct {
+	restore
+	// Done has the ids that the restored shards had in the backup.
+	Done     []clusterapi.ShardID `json:"done,omitempty"`
+	Complete bool                 `json:"complete,omitempty"`
+}
+
+// restore tells one restore from another.
+type restore struct {
+	Backup     catalog.ID `json:"backup"`
+	Collection string     `json:"collection"`
+	Factor     int        `json:"factor,omitempty"`
+}
+
+func (m mark) unfinished() bool { return m.Backup != "" && !m.Complete }
+
+// String returns the value of markField. It is a text, because the server would merge objects.
+func (m mark) String() string {
+	text, _ := json.Marshal(m) // it has only texts and numbers
+	return string(text)
+}
+
+// markOf returns the mark in the configuration of a collection; zero if it has none.
+func markOf(config object) (m mark) {
+	text, _ := config.Child("metadata")[markField].(string)
+	_ = json.Unmarshal([]byte(text), &m) // any other text is no mark
+	return m
+}
+
+// readMarks returns the mark of each collection.
+func readMarks(ctx context.Context, peer *clusterapi.Client) (map[string]mark, error) {
+	marks := map[string]mark{}
+	return marks, peer.EachConfig(ctx, func(name string, config object) { marks[name] = markOf(config) })
+}
+
+// writeMark sets the mark of a collection to a text, or removes it with nil.
+func (c Cluster) writeMark(ctx context.Context, collection string, value any) error {
+	return c.update(ctx, collection, object{"metadata": object{markField: value}})
+}
+
+func (c Cluster) update(ctx context.Context, collection string, request object) error {
+	if len(request) == 0 {
+		return nil
+	}
+	return c.atLeader(ctx, func(ctx context.Context, m members) error { return m.leader.UpdateCollection(ctx, collection, request) })
+}
+
+// discard deletes a collection if it is an unfinished restore.
+func (c Cluster) discard(ctx context.Context, collection string) error {
+	_, err := c.Abort(ctx, func(name string) bool { return name == collection })
+	return err
+}
+
+// Abort deletes those of the collections that a restore has begun and not finished which the caller chooses, and returns
+// their names.
+func (c Cluster) Abort(ctx context.Context, chosen func(name string) bool) (names []string, err error) {
+	err = c.atLeader(ctx, func(ctx context.Context, m members) error {
+		marks, err := readMarks(ctx, m.leader)
+		for _, name := range slices.Sorted(maps.Keys(marks)) {
+			if err == nil && marks[name].unfinished() && chosen(name) {
+				if err = m.leader.DeleteCollection(ctx, name); err == nil {
+					names = append(names, name)
+				}
+			}
+		}
+		return err
+	})
+	return names, err
+}

@@ -1,0 +1,68 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+)
+
+// Job is what a backup, a restore and a verification have in common.
+type Job struct {
+	Cluster Cluster
+	Catalog catalog.Catalog
+	// Parallel is the number of shards that are copied at the same time, at least 1.
+	Parallel int
+	Progress *Progress
+	Log      *slog.Logger
+}
+
+// Progress counts what a job has done, and slows it down to a rate. Other goroutines may read it meanwhile.
+type Progress struct {
+	// Shards is how many there are, Done how many are finished. Bytes counts those of snapshots, also of failed attempts.
+	Shards, Done, Bytes atomic.Int64
+	limiter             *rate.Limiter
+}
+
+// burst is at least the size of any write of package archive.
+const burst = 1 << 20
+
+// NewProgress returns a Progress that lets so many bytes pass in a second; 0 means any number.
+func NewProgress(maxRate int64) *Progress {
+	if maxRate <= 0 {
+		return &Progress{}
+	}
+	return &Progress{limiter: rate.NewLimiter(rate.Limit(maxRate), burst)}
+}
+
+// stallTimeout is how long a snapshot may stand still. The first byte waits for the server's queue of updates.
+const stallTimeout = 10 * time.Minute
+
+// meter counts and limits the bytes that are written to it, and calls stalled if none come.
+type meter struct {
+	ctx      context.Context
+	progress *Progress
+	stall    *time.Timer
+}
+
+// meter returns a context for a stream that ends if the stream stalls. The caller stops both.
+func (p *Progress) meter(ctx context.Context) (context.Context, *meter, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	m := &meter{ctx: ctx, progress: p}
+	m.stall = time.AfterFunc(stallTimeout, func() { cancel(errors.New("the server has stopped to make progress with the snapshot")) })
+	return ctx, m, func() { m.stall.Stop(); cancel(nil) }
+}
+
+func (m *meter) Write(p []byte) (int, error) {
+	m.progress.Bytes.Add(int64(len(p)))
+	m.stall.Reset(stallTimeout)
+	if m.progress.limiter == nil {
+		return len(p), nil
+	}
+	return len(p), m.progress.limiter.WaitN(m.ctx, len(p))
+}

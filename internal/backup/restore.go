@@ -1,0 +1,242 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
+)
+
+// Plan checks whether a restore can work, and changes nothing.
+func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
+	b, err := j.find(ctx, o)
+	if err != nil {
+		return Plan{}, err
+	}
+	if o.ID == "" && b.Problem() != "" {
+		return Plan{}, fmt.Errorf("backup %s has a problem (%s): name another one with --backup, or this one to try it", b.ID, b.Problem())
+	}
+	p, err := j.plan(ctx, b, o)
+	if err != nil {
+		return p, fmt.Errorf("backup %s cannot be restored: %w", b.ID, err)
+	}
+	return p, nil
+}
+
+func (j Job) find(ctx context.Context, o RestoreOptions) (catalog.Backup, error) {
+	list, err := j.Catalog.ListOnly(ctx, o.ID)
+	if err != nil {
+		return catalog.Backup{}, err
+	}
+	b, err := o.choose(list)
+	if err != nil {
+		return b, fmt.Errorf("%s: %w", j.Catalog.Store, err)
+	}
+	return b, nil
+}
+
+func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions) (Plan, error) {
+	contents, err := j.Catalog.Contents(ctx, b, o.Identities)
+	if err != nil {
+		return Plan{}, err
+	}
+	to, err := j.Cluster.destination(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	p, err := o.plan(b, contents, to, j.Parallel)
+	if err != nil {
+		return p, err
+	}
+	if p.fingerprints, err = j.Catalog.Fingerprints(ctx, b); err != nil && !o.AcceptDifferences {
+		return p, err
+	}
+	var chosen []catalog.Collection
+	for _, t := range p.Collections {
+		chosen = append(chosen, t.Collection)
+		j.Progress.Shards.Add(int64(len(t.Shards)))
+		j.Progress.Done.Add(int64(t.Done()))
+	}
+	return p, j.Catalog.CheckObjects(ctx, b.ID, chosen)
+}
+
+func (c Cluster) destination(ctx context.Context) (d destination, err error) {
+	err = c.atLeader(ctx, func(ctx context.Context, m members) (err error) {
+		if len(m.clients) < m.size {
+			return fmt.Errorf("%d of %d peers answer, and the server would place shards on the others too: bring them back or remove them", len(m.clients), m.size)
+		}
+		d = destination{peers: m.size, single: m.single}
+		if d.versions, err = m.versions(ctx); err != nil {
+			return err
+		}
+		if d.aliases, err = m.leader.Aliases(ctx); err == nil {
+			d.collections, err = readMarks(ctx, m.leader)
+		}
+		return err
+	})
+	return d, err
+}
+
+// Restore carries out a plan, one collection after the other, and sets the aliases last.
+//
+// After an error, it deletes the collection that is not complete. If the context ends, that collection stays. In both
+// cases the same plan continues where this one ended.
+func (j Job) Restore(ctx context.Context, p Plan) error {
+	for _, t := range p.Collections {
+		err := j.restoreCollection(ctx, p, t)
+		if err == nil {
+			continue
+		}
+		if ctx.Err() != nil {
+			return fmt.Errorf("interrupted, and collection %s is not complete: repeat the restore to continue, or delete the collection with --abort", t.As)
+		}
+		if left := j.Cluster.discard(ctx, t.As); left != nil {
+			return fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, err, left)
+		}
+		return fmt.Errorf("restoring collection %s: %w; nothing of it is left, and the same restore continues with it", t.As, err)
+	}
+	if len(p.Aliases) > 0 {
+		if err := j.Cluster.atLeader(ctx, func(ctx context.Context, m members) error { return m.leader.SetAliases(ctx, p.Aliases) }); err != nil {
+			return err
+		}
+	}
+	for _, t := range p.Collections {
+		if err := j.Cluster.writeMark(context.WithoutCancel(ctx), t.As, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j Job) restoreCollection(ctx context.Context, p Plan, t Target) error {
+	if t.mark.Complete {
+		return nil
+	}
+	// Before the first shard is done, keys or indexes may be missing.
+	if t.Done() == 0 {
+		if err := j.Cluster.create(ctx, t); err != nil {
+			return err
+		}
+	}
+	var mu sync.Mutex
+	mark := t.mark
+	err := j.fill(ctx, p, t, t.pending(), func(ctx context.Context, s catalog.Shard, at replica) error {
+		if p.fingerprints != nil {
+			if _, err := j.compare(ctx, p, s, at); err != nil {
+				return err
+			}
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		mark.Done = append(mark.Done, s.ID)
+		return j.Cluster.writeMark(ctx, t.As, mark.String())
+	})
+	if err != nil {
+		return err
+	}
+	if err := j.complete(ctx, p, t); err != nil {
+		return err
+	}
+	mark.Complete = true
+	j.Log.Info("restored collection " + t.As)
+	return j.Cluster.writeMark(ctx, t.As, mark.String())
+}
+
+// create creates an empty collection with its shard keys and indexes. After an error it starts over, because a request
+// that timed out may still have worked.
+func (c Cluster) create(ctx context.Context, t Target) error {
+	steps, _, err := layout(t.Collection)
+	if err != nil {
+		return err
+	}
+	return c.retry(ctx, func() error {
+		m, err := c.members(ctx)
+		if err != nil {
+			return err
+		}
+		if _, err := m.leader.CollectionCluster(ctx, t.As); !hasStatus(err, http.StatusNotFound) {
+			if err := c.discard(ctx, t.As); err != nil {
+				return err
+			}
+		}
+		ctx, cancel := context.WithTimeout(ctx, changeTimeout*time.Duration(1+len(steps)+len(t.Indexes)))
+		defer cancel()
+		request := creation(t.Config)
+		request["metadata"] = with(t.Config.Child("metadata"), markField, t.mark.String())
+		if err := m.leader.CreateCollection(ctx, t.As, request); hasStatus(err, http.StatusBadRequest, http.StatusConflict) {
+			return refusal{err}
+		} else if err != nil {
+			return err
+		}
+		return c.furnish(ctx, m.leader, t, steps)
+	})
+}
+
+// furnish adds to a new collection what the request that creates it cannot say. Indexes come before the shards, because
+// the server drops those of a snapshot that the collection does not have.
+func (c Cluster) furnish(ctx context.Context, peer *clusterapi.Client, t Target, steps []keyStep) error {
+	for i, step := range steps {
+		err := peer.CreateShardKey(ctx, t.As, step.key, step.shards, step.replicas)
+		if err == nil && i > 0 && steps[i-1].placeholder {
+			err = peer.DeleteShardKey(ctx, t.As, steps[i-1].key)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, field := range slices.Sorted(maps.Keys(t.Indexes)) {
+		if err := peer.CreateIndex(ctx, t.As, field, t.Indexes[field]); err != nil {
+			return err
+		}
+	}
+	got, err := peer.Definition(ctx, t.As)
+	if err != nil {
+		return err
+	}
+	return c.update(ctx, t.As, correction(t.Config, got.Config))
+}
+
+// complete gives a collection its last settings, and reads all of them back.
+func (j Job) complete(ctx context.Context, p Plan, t Target) error {
+	if err := j.Cluster.update(ctx, t.As, completion(t.Config)); err != nil {
+		return err
+	}
+	var got clusterapi.Definition
+	err := j.Cluster.atLeader(ctx, func(ctx context.Context, m members) (err error) {
+		if got, err = m.leader.Definition(ctx, t.As); err != nil || differences("", t.Config, got.Config) == nil {
+			return err
+		}
+		configs, err := readConfigs(ctx, m.leader)
+		got.Config = configs[t.As]
+		return err
+	})
+	found := slices.Concat(differences("", t.Config, got.Config), differences("index ", t.Indexes, got.Indexes))
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	// A newer server no longer has some settings.
+	p.options.AcceptDifferences = p.options.AcceptDifferences || serverversion.Parse(p.server) != serverversion.Parse(p.Backup.Server)
+	return j.differs(p, "the configuration of "+t.As, errors.New(strings.Join(found, ", ")))
+}
+
+// differs returns the refusal for a difference from the backup, unless there is none or a person accepts it.
+func (j Job) differs(p Plan, what string, difference error) error {
+	if difference == nil {
+		return nil
+	}
+	if p.options.AcceptDifferences {
+		j.Log.Warn(what + " differs from the backup: " + difference.Error())
+		return nil
+	}
+	return refusal{archive.Damaged("%s differs from the backup: %w (restore another backup, or this one with --accept-differences)", what, difference)}
+}

@@ -1,0 +1,238 @@
+// Package store reads and writes objects in a bucket with the API of S3. Every call repeats what may be a passing fault,
+// and every write is confirmed by a listing, because a gateway can answer 200 without storing anything.
+package store
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+)
+
+// Config says where the objects are.
+type Config struct {
+	// Endpoint is a URL; empty means Amazon S3. Without a Region, the store is asked for it.
+	Endpoint, Region string
+	// Prefix is a folder of the Bucket; all keys of this package are relative to it.
+	Bucket, Prefix string
+	// PathStyle puts the bucket into the path of requests, also where the store is known to take host names.
+	PathStyle bool
+	// CA has further certificate authorities as PEM. KMSKey turns on SSE-KMS with this key.
+	CA, KMSKey  string
+	Credentials Credentials
+	// PartSize is the size of the parts of an upload in bytes; 0 means DefaultPartSize.
+	PartSize int64
+	// Patience is how long a call is repeated. One attempt may take half of it. 0 means four minutes, because Qdrant ends
+	// a snapshot that nobody has read for five.
+	Patience time.Duration
+}
+
+// The errors that callers tell apart.
+var (
+	ErrNotFound = errors.New("the object does not exist")
+	ErrDenied   = errors.New("check the credentials and their policy")
+	ErrLocked   = errors.New("object lock protects it")
+)
+
+// Store is a folder of a bucket.
+type Store struct {
+	config  Config
+	core    *minio.Core
+	options minio.PutObjectOptions
+	clock   *clock
+	parts   sync.Pool
+}
+
+// New returns a store without calling it.
+func New(c Config) (*Store, error) {
+	c.PartSize, c.Patience = cmp.Or(c.PartSize, DefaultPartSize), cmp.Or(c.Patience, 4*time.Minute)
+	if c.Prefix = strings.Trim(c.Prefix, "/"); c.Prefix != "" {
+		c.Prefix += "/"
+	}
+	if c.PartSize < MinPartSize {
+		return nil, fmt.Errorf("parts of %d bytes are too small: S3 needs 5 MiB", c.PartSize)
+	}
+	endpoint, err := url.Parse(cmp.Or(c.Endpoint, "https://s3.amazonaws.com"))
+	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || strings.Trim(endpoint.Path, "/") != "" {
+		return nil, fmt.Errorf("the endpoint %q is not of the form https://HOST[:PORT]", c.Endpoint)
+	}
+	transport, err := newTransport(c.CA)
+	if err != nil {
+		return nil, err
+	}
+	// The store checks Content-MD5, so a second hash of each body would only cost time.
+	s := &Store{config: c, clock: &clock{next: transport}, options: minio.PutObjectOptions{DisableContentSha256: true}}
+	s.parts.New = func() any { return new(make([]byte, c.PartSize)) }
+	if c.KMSKey != "" {
+		if s.options.ServerSideEncryption, err = encrypt.NewSSEKMS(c.KMSKey, nil); err != nil {
+			return nil, fmt.Errorf("using KMS key %s: %w", c.KMSKey, err)
+		}
+	}
+	options := &minio.Options{Creds: c.Credentials.provider(), Secure: endpoint.Scheme == "https", Region: c.Region, Transport: s.clock, MaxRetries: 1}
+	if c.PathStyle {
+		options.BucketLookup = minio.BucketLookupPath
+	}
+	if s.core, err = minio.NewCore(endpoint.Host, options); err != nil {
+		return nil, fmt.Errorf("using the endpoint %s: %w", endpoint, err)
+	}
+	return s, nil
+}
+
+func newTransport(authorities string) (*http.Transport, error) {
+	transport, err := minio.DefaultTransport(true)
+	if err != nil || authorities == "" {
+		return transport, err
+	}
+	roots, err := x509.SystemCertPool() // for the service that hands out cloud credentials
+	if err != nil || !roots.AppendCertsFromPEM([]byte(authorities)) {
+		return nil, errors.Join(errors.New("reading the authorities of the store: the text has no certificate"), err)
+	}
+	transport.TLSClientConfig.RootCAs = roots
+	return transport, nil
+}
+
+func (s *Store) String() string { return "s3://" + s.config.Bucket + "/" + s.config.Prefix }
+
+// Close closes the idle connections.
+func (s *Store) Close() { s.clock.next.CloseIdleConnections() }
+
+// Skew returns how far the clock of this machine was ahead of the store's at the last answer, to about a second.
+func (s *Store) Skew() time.Duration { return time.Duration(s.clock.skew.Load()) }
+
+// clock is a transport that reads the time of the store from its answers.
+type clock struct {
+	next *http.Transport
+	skew atomic.Int64
+}
+
+func (c *clock) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := c.next.RoundTrip(request)
+	if err == nil {
+		if date, err := http.ParseTime(response.Header.Get("Date")); err == nil {
+			c.skew.Store(int64(time.Since(date).Round(time.Second)))
+		}
+	}
+	return response, err
+}
+
+// try repeats a call until it works, fails for a lasting reason, or the patience is over.
+func (s *Store) try(ctx context.Context, act, key string, call func(context.Context) error) error {
+	patience := s.config.Patience
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	var last error
+	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(ctx context.Context) error {
+		err := call(ctx)
+		if last = lasting(err); last != nil {
+			return nil
+		}
+		return err
+	})
+	if err = cmp.Or(last, err); err != nil {
+		return fmt.Errorf("%s %s%s: %w", act, s, key, err)
+	}
+	return nil
+}
+
+// lasting returns the error with its cure if a repeat cannot help, otherwise nil.
+func lasting(err error) error {
+	if _, is := errors.AsType[x509.UnknownAuthorityError](err); is || errors.Is(err, ErrDenied) {
+		return err
+	}
+	answer, is := errors.AsType[minio.ErrorResponse](err)
+	message := strings.ToLower(answer.Message)
+	switch {
+	case !is, answer.Code == "BadDigest", answer.Code == "IncompleteBody", answer.Code == "RequestTimeout", answer.Code == "ExpiredToken":
+		return nil
+	case answer.Code == "NoSuchKey":
+		return ErrNotFound
+	case answer.Code == "RequestTimeTooSkewed":
+		return fmt.Errorf("%w (set the clock of this machine)", err)
+	case strings.Contains(message, "worm protected"), strings.Contains(message, "protected by object lock"):
+		return ErrLocked
+	case answer.StatusCode == http.StatusForbidden:
+		return fmt.Errorf("%w (%w)", err, ErrDenied)
+	case answer.StatusCode == http.StatusNotImplemented,
+		answer.StatusCode/100 == 4 && answer.StatusCode != http.StatusTooManyRequests && answer.StatusCode != http.StatusRequestTimeout:
+		return err
+	}
+	return nil
+}
+
+// Object is an entry of a listing.
+type Object struct {
+	Key     string
+	Size    int64
+	version string
+}
+
+// List returns all objects whose keys begin with a prefix, in order.
+func (s *Store) List(ctx context.Context, prefix string) ([]Object, error) {
+	return s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true})
+}
+
+// Folders returns the names of the folders in a folder, whose name ends with a slash.
+func (s *Store) Folders(ctx context.Context, folder string) ([]string, error) {
+	objects, err := s.list(ctx, folder, minio.ListObjectsOptions{})
+	var names []string
+	for _, object := range objects {
+		if name, is := strings.CutSuffix(strings.TrimPrefix(object.Key, folder), "/"); is {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+func (s *Store) list(ctx context.Context, prefix string, options minio.ListObjectsOptions) (objects []Object, err error) {
+	options.Prefix = s.config.Prefix + prefix
+	err = s.try(ctx, "listing", prefix, func(ctx context.Context) error {
+		objects = nil
+		for info := range s.core.ListObjectsIter(ctx, s.config.Bucket, options) {
+			if info.Err != nil {
+				return info.Err
+			}
+			objects = append(objects, Object{Key: strings.TrimPrefix(info.Key, s.config.Prefix), Size: info.Size, version: info.VersionID})
+		}
+		return ctx.Err() // the iterator ends silently with its context
+	})
+	return objects, err
+}
+
+// Versions is like List, but in a bucket with versions it also returns objects that were replaced or deleted.
+func (s *Store) Versions(ctx context.Context, prefix string) ([]Object, error) {
+	objects, err := s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true, WithVersions: true})
+	if answer, _ := errors.AsType[minio.ErrorResponse](err); answer.StatusCode == http.StatusNotImplemented {
+		objects, err = s.List(ctx, prefix)
+	}
+	return objects, err
+}
+
+// Delete deletes every version of the objects whose keys begin with a prefix. It returns ErrLocked for a version under
+// object lock. A delete without a version would hide such an object, and never free its space.
+func (s *Store) Delete(ctx context.Context, prefix string) error {
+	objects, err := s.Versions(ctx, prefix)
+	if err != nil {
+		return err
+	}
+	for _, object := range objects {
+		err := s.try(ctx, "deleting", object.Key, func(ctx context.Context) error {
+			return s.core.RemoveObject(ctx, s.config.Bucket, s.config.Prefix+object.Key, minio.RemoveObjectOptions{VersionID: object.version})
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

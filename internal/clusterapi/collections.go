@@ -1,0 +1,222 @@
+package clusterapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"slices"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// Object is a JSON object that keeps every field, and every number exactly.
+type Object map[string]any
+
+// UnmarshalJSON decodes numbers as json.Number.
+func (o *Object) UnmarshalJSON(data []byte) error {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	return decoder.Decode((*map[string]any)(o))
+}
+
+// Child returns the object in a field, or nil.
+func (o Object) Child(field string) Object {
+	child, _ := o[field].(map[string]any)
+	return child
+}
+
+// Definition is what it takes to create a collection again, in the server's own JSON.
+type Definition struct {
+	Config Object `json:"config"`
+	// Indexes has the schema of each payload index by its field, as a request takes it.
+	Indexes Object `json:"indexes"`
+}
+
+// Definition returns the definition of a collection.
+func (c *Client) Definition(ctx context.Context, name string) (Definition, error) {
+	info, err := result[struct {
+		Config Object            `json:"config"`
+		Schema map[string]Object `json:"payload_schema"`
+	}](ctx, c, "reading collection "+name, http.MethodGet, collectionPath(name), nil)
+	d := Definition{Config: info.Config, Indexes: Object{}}
+	for field, index := range info.Schema {
+		if d.Indexes[field] = index["params"]; index["params"] == nil {
+			d.Indexes[field] = index["data_type"]
+		}
+	}
+	return d, err
+}
+
+// EachConfig calls a function with the configuration of each collection. It reads the telemetry, because the description
+// of a collection fails while one of its shards is away.
+func (c *Client) EachConfig(ctx context.Context, each func(name string, config Object)) error {
+	const act = "reading the settings of the collections"
+	body, err := c.open(ctx, act, http.MethodGet, "/telemetry?details_level=3", nil)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = body.Close() }()
+	d := jsontext.NewDecoder(io.LimitReader(body, maxTelemetry), jsontext.AllowDuplicateNames(true))
+	within := func(name string, then func() error) func() error {
+		return func() error {
+			return eachMember(d, func(member string) error {
+				if member != name {
+					return d.SkipValue()
+				}
+				return then()
+			})
+		}
+	}
+	element := func() error {
+		var one struct {
+			ID     string `json:"id"`
+			Config Object `json:"config"`
+		}
+		err := jsonv2.UnmarshalDecode(d, &one)
+		if err == nil {
+			each(one.ID, one.Config)
+		}
+		return err
+	}
+	if err := within("result", within("collections", within("collections", func() error { return eachElement(d, element) })))(); err != nil {
+		return fmt.Errorf("%s: decoding the answer of %s: %w", act, c.base, err)
+	}
+	return nil
+}
+
+// patiently lets the server wait for the consensus longer than its default of 10 seconds.
+const patiently = "?timeout=120"
+
+// CreateCollection creates a collection.
+func (c *Client) CreateCollection(ctx context.Context, name string, request Object) error {
+	_, err := c.call(ctx, "creating collection "+name, http.MethodPut, collectionPath(name)+patiently, request)
+	return err
+}
+
+// UpdateCollection changes the settings that the request names.
+func (c *Client) UpdateCollection(ctx context.Context, name string, request Object) error {
+	_, err := c.call(ctx, "updating collection "+name, http.MethodPatch, collectionPath(name)+patiently, request)
+	return err
+}
+
+// DeleteCollection deletes a collection if it exists.
+func (c *Client) DeleteCollection(ctx context.Context, name string) error {
+	_, err := c.call(ctx, "deleting collection "+name, http.MethodDelete, collectionPath(name), nil)
+	return err
+}
+
+// CreateIndex creates a payload index, and waits for it.
+func (c *Client) CreateIndex(ctx context.Context, collection, field string, schema any) error {
+	act := fmt.Sprintf("creating the index of field %s of collection %s", field, collection)
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "index")+"?wait=true", Object{"field_name": field, "field_schema": schema})
+	return err
+}
+
+// ShardKeys returns the key of each shard that has one. The keys are JSON, because 7 and "7" are different keys.
+func (c *Client) ShardKeys(ctx context.Context, collection string) (map[ShardID]json.RawMessage, error) {
+	type shard struct {
+		ID  ShardID         `json:"shard_id"`
+		Key json.RawMessage `json:"shard_key"`
+	}
+	view, err := result[struct {
+		Local  []shard `json:"local_shards"`
+		Remote []shard `json:"remote_shards"`
+	}](ctx, c, "reading the shard keys of collection "+collection, http.MethodGet, collectionPath(collection, "cluster"), nil)
+	keys := map[ShardID]json.RawMessage{}
+	for _, s := range slices.Concat(view.Local, view.Remote) {
+		if s.Key != nil {
+			keys[s.ID] = s.Key
+		}
+	}
+	return keys, err
+}
+
+// CreateShardKey creates a shard key. Its shards get the ids after the highest one of the collection, from 1.
+func (c *Client) CreateShardKey(ctx context.Context, collection string, key json.RawMessage, shards, replicas int) error {
+	act := fmt.Sprintf("creating shard key %s of collection %s", key, collection)
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "shards")+patiently, Object{"shard_key": key, "shards_number": shards, "replication_factor": replicas})
+	return err
+}
+
+// DeleteShardKey deletes a shard key with its points.
+func (c *Client) DeleteShardKey(ctx context.Context, collection string, key json.RawMessage) error {
+	act := fmt.Sprintf("deleting shard key %s of collection %s", key, collection)
+	_, err := c.call(ctx, act, http.MethodPost, collectionPath(collection, "shards", "delete")+patiently, Object{"shard_key": key})
+	return err
+}
+
+type alias struct {
+	Name       string `json:"alias_name"`
+	Collection string `json:"collection_name"`
+}
+
+// Aliases returns the collection of each alias.
+func (c *Client) Aliases(ctx context.Context) (map[string]string, error) {
+	list, err := result[struct {
+		Aliases []alias `json:"aliases"`
+	}](ctx, c, "listing aliases", http.MethodGet, "/aliases", nil)
+	aliases := map[string]string{}
+	for _, a := range list.Aliases {
+		aliases[a.Name] = a.Collection
+	}
+	return aliases, err
+}
+
+// SetAliases creates aliases, or points them to other collections, in one operation.
+func (c *Client) SetAliases(ctx context.Context, aliases map[string]string) error {
+	actions := []Object{}
+	for name, collection := range aliases {
+		actions = append(actions, Object{"create_alias": alias{name, collection}})
+	}
+	_, err := c.call(ctx, "setting aliases", http.MethodPost, "/collections/aliases"+patiently, Object{"actions": actions})
+	return err
+}
+
+// CountReplica counts the points of this peer's replica of a shard. Strict mode may refuse an exact count.
+func (c *Client) CountReplica(ctx context.Context, collection string, shard ShardID, exact bool) (int64, error) {
+	act := fmt.Sprintf("counting the points of shard %d of collection %s", shard, collection)
+	answer, err := result[struct {
+		Count int64 `json:"count"`
+	}](ctx, c, act, http.MethodPost, collectionPath(collection, "shards", fmt.Sprint(shard), "points", "count"), Object{"exact": exact})
+	return answer.Count, err
+}
+
+// Nearest returns the points that are nearest to a vector. using is the name of the vector, or empty.
+func (c *Client) Nearest(ctx context.Context, collection, using string, vector json.RawMessage) ([]Point, error) {
+	page, err := result[Page](ctx, c, "searching collection "+collection, http.MethodPost, collectionPath(collection, "points", "query"), Object{"query": vector, "using": using})
+	return page.Points, err
+}
+
+// StreamShard returns a snapshot of this peer's replica of a shard as a tar, which the server writes while the caller
+// reads. If the server fails on the way, the stream ends without an error. It also ends after five minutes without a read.
+func (c *Client) StreamShard(ctx context.Context, collection string, shard ShardID) (io.ReadCloser, error) {
+	act := fmt.Sprintf("streaming shard %d of collection %s", shard, collection)
+	return c.open(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), nil)
+}
+
+// UploadShard replaces this peer's replica of a shard with a snapshot, and leaves the other replicas alone. The server
+// first writes the snapshot to its snapshots volume, and changes nothing if the reader fails.
+func (c *Client) UploadShard(ctx context.Context, collection string, shard ShardID, snapshot io.Reader) error {
+	act := fmt.Sprintf("restoring shard %d of collection %s", shard, collection)
+	return c.upload(ctx, act, snapshotsPath(collection, shard, "upload")+"?priority=no_sync&wait=true", snapshot)
+}
+
+// upload sends a file as a form, without keeping it in memory.
+func (c *Client) upload(ctx context.Context, act, path string, file io.Reader) error {
+	var frame bytes.Buffer // writes to it cannot fail
+	form := multipart.NewWriter(&frame)
+	_, _ = form.CreateFormFile("snapshot", "shard.snapshot")
+	head := frame.Len()
+	_ = form.Close()
+	body := io.MultiReader(bytes.NewReader(frame.Bytes()[:head]), file, bytes.NewReader(frame.Bytes()[head:]))
+	answer, err := c.send(ctx, act, http.MethodPost, path, form.FormDataContentType(), body)
+	if err != nil {
+		return err
+	}
+	return answer.Close()
+}

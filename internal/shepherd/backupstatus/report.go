@@ -1,0 +1,64 @@
+// Package backupstatus makes backups visible in Kubernetes. Their Jobs end, so each leaves its report in a ConfigMap.
+// tend reads these reports and the store, and exports both as metrics.
+package backupstatus
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+)
+
+// The operations that report. Each has the entry of its name in the ConfigMap.
+const (
+	Backup  = "backup"
+	Restore = "restore"
+	Prune   = "prune"
+)
+
+// ReportEvery is how often a Job that runs writes its report. One that has been silent for silentFor was killed.
+const (
+	ReportEvery = 10 * time.Second
+	silentFor   = 2 * time.Minute
+)
+
+// Report is the state of the last run of an operation.
+type Report struct {
+	At      time.Time `json:"at"`
+	Running bool      `json:"running"`
+	Shards  int64     `json:"shards"`
+	Done    int64     `json:"done"`
+	Bytes   int64     `json:"bytes"`
+	// Error is that of the last run that has ended.
+	Error string `json:"error,omitempty"`
+}
+
+// Of returns the report of a run that goes on.
+func Of(p *backup.Progress) Report {
+	return Report{At: time.Now(), Running: true, Shards: p.Shards.Load(), Done: p.Done.Load(), Bytes: p.Bytes.Load()}
+}
+
+// Progress returns a line for people.
+func (r Report) Progress() string {
+	return fmt.Sprintf("%d of %d shards, %s", r.Done, r.Shards, backup.Size(r.Bytes))
+}
+
+// Write puts the report into the data of the ConfigMap. A run that goes on keeps the error of the one before, so that an
+// alert does not end with each new attempt.
+func (r Report) Write(data map[string]string, operation string) {
+	if r.Running {
+		r.Error = read(data, operation).Error
+	}
+	r.Error = r.Error[:min(len(r.Error), 4096)]
+	text, _ := json.Marshal(r) // it has only texts, numbers and a time
+	data[operation] = string(text)
+}
+
+func read(data map[string]string, operation string) (r Report) {
+	_ = json.Unmarshal([]byte(data[operation]), &r) // there is none before the first run
+	if r.Running && time.Since(r.At) > silentFor {
+		r.Running, r.Error = false, "it was killed"
+	}
+	return r
+}

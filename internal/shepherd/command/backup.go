@@ -1,0 +1,70 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+)
+
+// takeFlags are those of the command backup alone.
+type takeFlags struct {
+	backup.TakeOptions
+	recipients        []string
+	encrypt, compress bool
+	window            string
+}
+
+func backupCommand(b builder) *cobra.Command {
+	t := &takeFlags{TakeOptions: backup.TakeOptions{Version: b.version}}
+	define := func(f *flags) {
+		shared := &f.settings.backup
+		f.operation()
+		f.copying()
+		f.StringSliceVar(&t.recipients, "recipients", nil, "public keys of age; each of their identities can read the backup")
+		f.BoolVar(&t.encrypt, "encrypt", true, "encrypt the backup to the recipients")
+		f.BoolVar(&t.compress, "compress", true, "compress the backup with zstd")
+		f.StringVar(&shared.signingKeyFile, "signing-key-file", "", "file with the Ed25519 key that signs the manifest")
+		f.StringVar(&t.window, "window", "", "hours in UTC in which the copy of a shard may begin, such as 22:00-06:00")
+		f.duration(&t.ResumeWithin, "resume-within", 6*time.Hour, "age up to which an unfinished backup is continued, at most 72h")
+		shared.store.PartSize = store.DefaultPartSize
+		f.Var((*size)(&shared.store.PartSize), "part-size", "size of the parts of an upload; a shard can have 10,000")
+	}
+	run := func(ctx context.Context, s *settings, _ []string) error {
+		return s.operate(ctx, backupstatus.Backup, func(ctx context.Context, progress *backup.Progress) (string, error) { return t.take(ctx, s, progress) })
+	}
+	return b.command("backup", "Copy one replica of each shard to an object store", commandline.Arguments(0, 0), define, run)
+}
+
+func (t *takeFlags) take(ctx context.Context, s *settings, progress *backup.Progress) (_ string, err error) {
+	if t.encrypt != (len(t.recipients) > 0) {
+		return "", commandline.Usage("set either --recipients (%s), which age-keygen creates, or --encrypt=false", variable("recipients"))
+	}
+	if t.Format, err = archive.NewFormat(t.compress, t.recipients); err != nil {
+		return "", commandline.UsageError{Err: err}
+	}
+	if t.Window, err = backup.ParseWindow(t.window); err != nil {
+		return "", commandline.UsageError{Err: err}
+	}
+	job, err := s.job(progress)
+	if err != nil {
+		return "", err
+	}
+	sum, err := job.Take(ctx, t.TakeOptions)
+	switch {
+	case errors.Is(err, backup.ErrEmpty):
+		return err.Error(), nil
+	case err != nil:
+		return "", fmt.Errorf("backup %s has failed; run it again when the cause is gone: %w", sum.ID, err)
+	}
+	return fmt.Sprintf("backup %s is complete: %d collections, %d shards, %d points, %s in %s",
+		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second)), nil
+}

@@ -1,0 +1,84 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+	humanduration "k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
+)
+
+func backupsCommand(b builder) *cobra.Command {
+	define := func(f *flags) {
+		f.store()
+		f.output()
+	}
+	return b.command("backups", "List the complete backups, and whether they were verified", commandline.Arguments(0, 0), define, runBackups)
+}
+
+func runBackups(ctx context.Context, s *settings, _ []string) error {
+	if err := oneOf("output", s.output, "text", "json"); err != nil {
+		return err
+	}
+	list, err := s.listBackups(ctx)
+	if err != nil {
+		return err
+	}
+	return s.show(append(backupList{}, list...))
+}
+
+type backupList catalog.Backups
+
+// Text returns a table, and below it the problems.
+func (l backupList) Text() string {
+	if len(l) == 0 {
+		return "There is no backup.\n"
+	}
+	var text, problems strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED")
+	for _, b := range l {
+		verified := "no"
+		switch {
+		case b.Problem() != "":
+			verified = "FAILED"
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Problem()))
+		case b.Verified():
+			verified = fmt.Sprintf("yes, in %.0f s", b.Verification.Seconds)
+		case b.Verification != nil:
+			verified = "inconclusive"
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.ID, age(b), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified)
+	}
+	_ = table.Flush()
+	return text.String() + problems.String()
+}
+
+func age(b catalog.Backup) string { return humanduration.HumanDuration(time.Since(b.Started)) }
+
+// lastVerified returns the line about backups for the check before an upgrade, which cannot be undone without one.
+func (s *settings) lastVerified(ctx context.Context) statusscreen.Finding {
+	f := statusscreen.Finding{Result: statusscreen.Cost, Check: "backup", Text: "this release takes no backups (backup.enabled)"}
+	if s.backup.store.Bucket == "" {
+		return f
+	}
+	list, err := s.listBackups(ctx)
+	switch b, found := list.Newest(catalog.Backup.Verified); {
+	case err != nil:
+		f.Text = err.Error()
+	case !found:
+		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
+	default:
+		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b))
+	}
+	return f
+}

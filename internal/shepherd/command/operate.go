@@ -1,0 +1,100 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+)
+
+// operation is a backup, restore, verification or prune. It returns a sentence about its result.
+type operation func(context.Context, *backup.Progress) (string, error)
+
+// lockTiming outlasts a restart of the API server. The lock of a Job that was killed is free after a minute.
+var lockTiming = kube.LeaderTiming{Lease: time.Minute, Renew: 45 * time.Second, Retry: 3 * time.Second}
+
+// operate runs an operation and shows its progress. In a release, it holds the lock meanwhile, and leaves Events and a
+// report. A dry run does neither.
+func (s *settings) operate(ctx context.Context, name string, do operation) error {
+	if s.backup.object == "" || s.dryRun {
+		_, err := s.follow(ctx, do, func(backupstatus.Report) {})
+		return err
+	}
+	s.leaderLease = s.backup.object
+	client, err := s.kube()
+	if err != nil {
+		return err
+	}
+	// The end is reported also after a signal. What cannot be reported does not stop the work.
+	lasting := context.WithoutCancel(ctx)
+	complain := func(err error) {
+		if err != nil {
+			s.log.Warn(err.Error())
+		}
+	}
+	report := func(r backupstatus.Report) {
+		complain(client.UpdateConfigMap(lasting, s.backup.object, func(data map[string]string) { r.Write(data, name) }))
+	}
+	title := strings.ToUpper(name[:1]) + name[1:]
+	done := false
+	err = client.Lead(ctx, s.pod, lockTiming, func(ctx context.Context) error {
+		complain(client.Event(ctx, false, title+"Started", "in pod "+s.pod))
+		result, err := s.follow(ctx, do, report)
+		if done = err == nil; done {
+			complain(client.Event(lasting, false, title+"Completed", result))
+		} else {
+			complain(client.Event(lasting, true, title+"Failed", err.Error()))
+		}
+		return err
+	})
+	switch {
+	case done:
+		return nil
+	case errors.Is(err, kube.ErrLeadershipLost):
+		return fmt.Errorf("lease %s could not be renewed, so the %s was interrupted: run it again to continue", s.backup.object, name)
+	}
+	return err
+}
+
+// follow runs an operation, reports on it from its start to its end, and prints its result.
+func (s *settings) follow(ctx context.Context, do operation, report func(backupstatus.Report)) (result string, err error) {
+	progress, ended := backup.NewProgress(s.backup.maxRate), make(chan struct{})
+	report(backupstatus.Of(progress))
+	go func() {
+		defer close(ended)
+		result, err = do(ctx, progress)
+	}()
+	var redraw <-chan time.Time
+	if file, is := s.process.Err.(*os.File); is && term.IsTerminal(int(file.Fd())) {
+		redraw = time.Tick(time.Second)
+	}
+	for reports := time.Tick(backupstatus.ReportEvery); ; {
+		select {
+		case <-redraw:
+			// The cursor returns, so that the next line overwrites this one.
+			_, _ = fmt.Fprintf(s.process.Err, "%s\x1b[K\r", backupstatus.Of(progress).Progress())
+		case <-reports:
+			r := backupstatus.Of(progress)
+			if report(r); redraw == nil && r.Shards > 0 {
+				s.log.Info(r.Progress())
+			}
+		case <-ended:
+			r := backupstatus.Of(progress)
+			if r.Running = false; err != nil {
+				r.Error = err.Error()
+			}
+			if report(r); err != nil {
+				return "", err
+			}
+			return result, s.printf("%s\n", result)
+		}
+	}
+}

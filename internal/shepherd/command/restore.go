@@ -1,0 +1,139 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+)
+
+// restoreFlags are those of the command restore alone.
+type restoreFlags struct {
+	backup.RestoreOptions
+	at    string
+	abort bool
+}
+
+func restoreCommand(b builder) *cobra.Command {
+	r := &restoreFlags{}
+	define := func(f *flags) {
+		f.operation()
+		f.copying()
+		f.identity()
+		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one)")
+		f.StringVar(&r.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
+		f.StringSliceVar(&r.Collections, "collections", nil, "collections to restore (default: all)")
+		f.StringVar(&r.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
+		f.StringVar(&r.Alias, "alias", "", "point this alias to the one restored collection at the end")
+		f.BoolVar(&r.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
+		f.IntVar(&r.ReplicationFactor, "replication-factor", 0, "replicas of each shard (default: as in the backup)")
+		f.BoolVar(&r.AcceptDifferences, "accept-differences", false, "only warn of counts, fingerprints and settings that differ from the backup")
+		f.Var((*size)(&r.UploadRoom), "snapshots-size", "size of each server's snapshots volume, through which shards pass; 0: unknown")
+		f.BoolVar(&f.settings.dryRun, "dry-run", false, "check and show the plan, and change nothing")
+		f.BoolVar(&r.abort, "abort", false, "restore nothing, and delete the collections that an interrupted restore has not finished")
+	}
+	run := func(ctx context.Context, s *settings, _ []string) error {
+		if err := r.parse(s); err != nil {
+			return err
+		}
+		return s.operate(ctx, backupstatus.Restore, func(ctx context.Context, progress *backup.Progress) (string, error) {
+			return r.restore(ctx, s, progress)
+		})
+	}
+	return b.command("restore", "Create collections from a backup", commandline.Arguments(0, 0), define, run)
+}
+
+func (r *restoreFlags) parse(s *settings) (err error) {
+	switch {
+	case r.ReplicationFactor < 0:
+		return commandline.Usage("--replication-factor: %d is negative", r.ReplicationFactor)
+	case r.abort && s.dryRun:
+		return commandline.Usage("set --abort or --dry-run, not both")
+	case r.at != "" && r.ID != "":
+		return commandline.Usage("set --backup or --at, not both")
+	case r.at != "":
+		if r.At, err = time.Parse(time.RFC3339, r.at); err != nil {
+			return commandline.Usage("--at: %q is no time such as 2026-12-24T08:00:00Z", r.at)
+		}
+	}
+	return nil
+}
+
+func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backup.Progress) (string, error) {
+	began := time.Now()
+	job, err := s.job(progress)
+	if err != nil {
+		return "", err
+	}
+	if r.abort {
+		deleted, err := job.Cluster.Abort(ctx, func(name string) bool { return len(r.Collections) == 0 || slices.Contains(r.Collections, name) })
+		return fmt.Sprintf("deleted %d unfinished collections %v", len(deleted), deleted), err
+	}
+	if r.Identities, err = s.identities(); err != nil {
+		return "", err
+	}
+	if r.Free, err = s.freeSpace(ctx); err != nil {
+		return "", err
+	}
+	plan, err := job.Plan(ctx, r.RestoreOptions)
+	if err != nil {
+		return "", err
+	}
+	if err := s.printf("%s", planText(plan)); err != nil || s.dryRun {
+		return "this was a dry run: the restore can begin, and nothing was changed", err
+	}
+	err = job.Restore(ctx, plan)
+	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)), err
+}
+
+// freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.
+func (s *settings) freeSpace(ctx context.Context) (free []int64, err error) {
+	if s.backup.object == "" {
+		return nil, nil
+	}
+	client, err := s.kube()
+	if err != nil {
+		return nil, err
+	}
+	set, err := client.StatefulSet(ctx)
+	if err != nil {
+		return nil, err
+	}
+	claims, err := client.Claims(ctx, set.Replicas)
+	for _, claim := range claims {
+		if claim.Size == 0 {
+			s.log.Warn("the free space is not checked, because that of " + claim.Name + " is unknown")
+			return nil, nil
+		}
+		free = append(free, claim.Free)
+	}
+	return free, err
+}
+
+func planText(p backup.Plan) string {
+	var text strings.Builder
+	text.WriteString(backupList{p.Backup}.Text() + "\n")
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "COLLECTION\tAS\tSHARDS\tDONE\tREPLICAS\tPOINTS\tSIZE")
+	for _, t := range p.Collections {
+		points, bytes := t.Size()
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", strings.Map(visible, t.Name), strings.Map(visible, t.As), len(t.Shards), t.Done(), t.Replicas(), points, backup.Size(bytes))
+	}
+	_ = table.Flush()
+	for _, alias := range slices.Sorted(maps.Keys(p.Aliases)) {
+		fmt.Fprintf(&text, "alias %q will point to %q\n", alias, p.Aliases[alias])
+	}
+	for _, alias := range p.Kept {
+		fmt.Fprintf(&text, "alias %q exists and does not change: see --switch-aliases\n", alias)
+	}
+	return text.String()
+}
