@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -187,25 +188,23 @@ var ErrTooLarge = fmt.Errorf("it has more than %d MiB", maxAnswer>>20)
 // message.
 func (c *Client) open(ctx context.Context, act, method, path string, request any) (io.ReadCloser, error) {
 	if request == nil {
-		return c.send(ctx, act, method, path, "", nil)
+		return c.send(ctx, act, method, path, nil, nil)
 	}
 	encoded, err := json.Marshal(request)
 	if err != nil {
 		return nil, fmt.Errorf("%s at %s: encoding the request: %w", act, c.base, err)
 	}
-	return c.send(ctx, act, method, path, "application/json", bytes.NewReader(encoded))
+	return c.send(ctx, act, method, path, http.Header{"Content-Type": {"application/json"}}, bytes.NewReader(encoded))
 }
 
 // send is open with an encoded request.
-func (c *Client) send(ctx context.Context, act, method, path, contentType string, payload io.Reader) (io.ReadCloser, error) {
+func (c *Client) send(ctx context.Context, act, method, path string, header http.Header, payload io.Reader) (io.ReadCloser, error) {
 	act = act + " at " + c.base
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, payload)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", act, err)
 	}
-	if contentType != "" {
-		req.Header.Set("Content-Type", contentType)
-	}
+	maps.Copy(req.Header, header)
 	if c.apiKey != "" {
 		req.Header.Set("api-key", c.apiKey)
 	}

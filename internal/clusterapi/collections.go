@@ -196,7 +196,8 @@ func (c *Client) Nearest(ctx context.Context, collection, using string, vector j
 // reads. If the server fails on the way, the stream ends without an error. It also ends after five minutes without a read.
 func (c *Client) StreamShard(ctx context.Context, collection string, shard ShardID) (io.ReadCloser, error) {
 	act := fmt.Sprintf("streaming shard %d of collection %s", shard, collection)
-	return c.open(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), nil)
+	// Go asks for gzip by default, and the server would spend its processors on that.
+	return c.send(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), http.Header{"Accept-Encoding": {"identity"}}, nil)
 }
 
 // UploadShard replaces this peer's replica of a shard with a snapshot, and leaves the other replicas alone. The server
@@ -214,7 +215,7 @@ func (c *Client) upload(ctx context.Context, act, path string, file io.Reader) e
 	head := frame.Len()
 	_ = form.Close()
 	body := io.MultiReader(bytes.NewReader(frame.Bytes()[:head]), file, bytes.NewReader(frame.Bytes()[head:]))
-	answer, err := c.send(ctx, act, http.MethodPost, path, form.FormDataContentType(), body)
+	answer, err := c.send(ctx, act, http.MethodPost, path, http.Header{"Content-Type": {form.FormDataContentType()}}, body)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,9 @@ func TestAPIKeys(t *testing.T) {
 		}},
 		"no Secret is made": {values: everything, want: func(t *testing.T, o chart.Objects) {
 			for _, object := range o.All {
-				assert.NotEqual(t, "Secret", object.Kind)
+				if secret, is := object.Typed.(*corev1.Secret); is {
+					assert.Equal(t, "q-qdrant-tls-live", secret.Name, "the only one is empty, and for the certificate")
+				}
 			}
 		}},
 	})

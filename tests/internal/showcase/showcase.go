@@ -52,7 +52,7 @@ func (s Server) CreateTuned(t *testing.T, replicas int) {
 	s.Call(t, "PATCH", "/collections/tuned", `{"params": {"read_fan_out_factor": 1, "read_fan_out_delay_ms": 70}}`)
 	s.Call(t, "PUT", "/collections/tuned/index?wait=true", `{"field_name": "n", "field_schema": "integer"}`)
 	s.Call(t, "PUT", "/collections/tuned/index?wait=true", `{"field_name": "text", "field_schema": {"type": "text", "tokenizer": "prefix", "min_token_len": 2}}`)
-	s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": `+points(0, 200, `{"dense": [1, 2, N], "multi": [[1, N], [N, 1]], "words": {"indices": [N], "values": [1]}}`)+`}`)
+	s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": `+points(0, 200, `{"dense": [1, 2, N], "multi": [[0.5, N], [N, 0.5]], "words": {"indices": [N], "values": [1]}}`)+`}`)
 	s.Call(t, "POST", "/collections/tuned/points/payload?wait=true", `{"points": [7], "payload": {"needle": "`+Needle+`"}}`)
 	s.Call(t, "POST", "/collections/aliases", `{"actions": [{"create_alias": {"alias_name": "live", "collection_name": "tuned"}}]}`)
 }
