@@ -127,7 +127,7 @@ func (t *taker) begin(ctx context.Context) error {
 	snapshots, err := t.Catalog.Progress(ctx, id)
 	if err != nil {
 		t.Log.Warn("starting over instead of continuing backup " + string(id) + ": " + err.Error())
-		return nil
+		return nil //nolint:nilerr // a new backup needs nothing of the old one
 	}
 	t.summary.ID, t.summary.Started, t.snapshots = id, id.Time(), snapshots
 	t.Log.Info("continuing backup "+string(id), "shards", len(snapshots))

@@ -94,7 +94,7 @@ func TestManualRestart(t *testing.T) {
 		require.NoError(c, err)
 		outdated, err := d.metric(t.Context(), "q-qdrant-0", "shepherd_certificate_outdated")
 		require.NoError(c, err)
-		assert.EqualValues(c, 2, outdated, "gRPC and peers")
+		assert.Equal(c, 2, int(outdated), "gRPC and peers")
 	}, life+timeouts.Rollout, 10*time.Second)
 }
 

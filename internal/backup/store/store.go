@@ -136,7 +136,7 @@ func (s *Store) try(ctx context.Context, act, key string, call func(context.Cont
 	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(ctx context.Context) error {
 		err := call(ctx)
 		if last = lasting(err); last != nil {
-			return nil
+			return wait.Permanent(last)
 		}
 		return err
 	})
