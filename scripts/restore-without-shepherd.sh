@@ -7,6 +7,7 @@
 #
 # IDENTITY names the file with the private key of age, and QDRANT_API_KEY has the API key. REPLICAS is the number of
 # replicas of each shard, 1 by default. TMPDIR needs room for the largest shard.
+# shellcheck disable=SC2016 # the variables in single quotes belong to jq
 set -euo pipefail
 [ $# -ge 4 ] || { sed -n '2,9s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 folder=${1%/} id=$2 name=$3 replicas=${REPLICAS:-1}

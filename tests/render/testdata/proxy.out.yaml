@@ -20,7 +20,7 @@ Clients that can connect (networkPolicy.clients)
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
+  - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)

@@ -22,7 +22,7 @@ Clients that can connect (networkPolicy.clients)
 
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
+  - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)

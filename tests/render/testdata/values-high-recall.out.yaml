@@ -19,7 +19,7 @@ Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
+  - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)

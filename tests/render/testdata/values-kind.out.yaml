@@ -22,7 +22,7 @@ Clients that can connect (networkPolicy.clients)
 
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
-  - backups: a deleted collection is gone for good (backup.enabled, backup.suspend)
+  - backups: a deleted collection is gone for good (backup.enabled)
   - alerts (metrics.prometheusRule.enabled)
 
 If a pod does not become ready
