@@ -48,13 +48,14 @@ func (w *watcher) tellCertificates(ctx context.Context) {
 	if c.Chain == "" || time.Since(w.certificates.looked) < measureEvery {
 		return
 	}
-	if seen, _ := w.seen(); !seen.self.Answers {
+	// A server whose certificate is expired or not trusted does not answer requests, but it completes this handshake.
+	report, err := c.report(ctx, w.options.Shared, time.Now())
+	if seen, _ := w.seen(); err != nil && !seen.self.Answers {
 		return
 	}
 	w.certificates.looked = time.Now()
-	report, err := c.report(ctx, w.options.Shared, time.Now())
 	if err != nil {
-		w.complain("certificates", err) // the server does not run, or the files are being replaced
+		w.complain("certificates", err) // a port is not open yet, or the files are being replaced
 		return
 	}
 	w.complain("certificates", nil)
