@@ -69,7 +69,7 @@ func TestPodsAreRestricted(t *testing.T) {
 		}
 	})
 	if !t.Failed() {
-		assert.Equal(t, []string{"Deployment", "Job", "Pod", "StatefulSet"}, tried.sorted(), "workloads that a variant has")
+		assert.Equal(t, []string{"CronJob", "Deployment", "Job", "Pod", "StatefulSet"}, tried.sorted(), "workloads that a variant has")
 	}
 }
 
@@ -107,6 +107,7 @@ func makeAccounts(t *testing.T, namespace string, objects chart.Objects) {
 	t.Helper()
 	for _, object := range objects.All {
 		if account, ok := object.Typed.(*corev1.ServiceAccount); ok {
+			account.Namespace = namespace // all pods are tried here, also that of verify
 			_, err := suite.CoreV1().ServiceAccounts(namespace).Create(t.Context(), account, metav1.CreateOptions{})
 			require.NoError(t, err)
 		}
@@ -128,6 +129,8 @@ func podOf(object chart.Object) *corev1.PodSpec {
 		pod = typed.Spec.Template.Spec
 	case *batchv1.Job:
 		pod = typed.Spec.Template.Spec
+	case *batchv1.CronJob:
+		pod = typed.Spec.JobTemplate.Spec.Template.Spec
 	case *corev1.Pod:
 		pod = typed.Spec
 	default:

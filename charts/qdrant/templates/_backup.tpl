@@ -11,12 +11,17 @@ Backups. The four Jobs have the same objects, so each template ranges over qdran
 {{- define "qdrant.backup.jobs" -}}
 {{- $jobs := list -}}
 {{- $backup := .Values.backup -}}
+{{- /* The name of a CronJob has at most 52 characters. A release cannot take a shorter name without losing its claims. */ -}}
+{{- $name := include "qdrant.fullname" . -}}
+{{- if gt (len $name) 44 -}}
+{{- $name = printf "%s-%s" (trunc 37 $name) (sha256sum $name | trunc 6) -}}
+{{- end -}}
 {{- range $command, $values := dict "backup" $backup "prune" $backup.prune "verify" $backup.verify "restore" $backup.restore -}}
 {{- if and $backup.enabled (dig "enabled" true $values) -}}
 {{- $app := printf "%s-%s" (include "qdrant.name" $) $command -}}
 {{- $jobs = append $jobs (dict
   "command" $command
-  "name" (printf "%s-%s" (include "qdrant.fullname" $) $command)
+  "name" (printf "%s-%s" $name $command)
   "namespace" (get $values "namespace" | default $.Release.Namespace)
   "labels" (dict "app" $app "app.kubernetes.io/name" $app "app.kubernetes.io/instance" $.Release.Name)
   "values" (pick $values "schedule" "existingSecret" "serviceAccountAnnotations")) -}}

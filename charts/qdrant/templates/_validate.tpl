@@ -214,9 +214,6 @@ changes nothing if a rule fails.
 {{- if not $v.shepherd.enabled -}}
 {{- $wrong = append $wrong "backup.enabled: shepherd takes and watches the backups; set shepherd.enabled" -}}
 {{- end -}}
-{{- if gt (len $fullname) 44 -}}
-{{- $wrong = append $wrong "fullnameOverride: the name of a CronJob has at most 52 characters, which leaves 44 for this name; set a shorter one" -}}
-{{- end -}}
 {{- if not $v.backup.store.bucket -}}
 {{- $wrong = append $wrong "backup.store.bucket: backups need a bucket; set it to the name of one that exists" -}}
 {{- end -}}
