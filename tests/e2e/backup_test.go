@@ -35,6 +35,7 @@ func TestBackups(t *testing.T) {
 	}
 	minio := objectstore.Start(t, objectstore.Gateway(t, "kind"))
 	minio.AddUsers(t)
+	require.NoError(t, c.Masquerade(t.Context(), strings.TrimPrefix(minio.URL, "http://")))
 	identity, verifier, drill := objectstore.NewIdentity(t), objectstore.NewIdentity(t), prepare(t, c)
 	store := fmt.Sprintf("backup: {enabled: true, suspend: true, store: {bucket: %s, endpoint: %q}}", objectstore.Bucket, minio.URL)
 	taking := fmt.Sprintf("backup: {encryption: {recipients: [%s, %s]}, verify: {enabled: true, namespace: %s, size: 1Gi}}", identity.Recipient, verifier.Recipient, drill.namespace)

@@ -89,6 +89,25 @@ func (c *Cluster) NodeCIDRs(ctx context.Context) ([]string, error) {
 	return subnets, nil
 }
 
+// Masquerade lets pods reach a server at ADDRESS:PORT of this machine, which has no route back to their own addresses.
+// Not every network plugin does this by itself.
+func (c *Cluster) Masquerade(ctx context.Context, server string) error {
+	address, port, err := net.SplitHostPort(server)
+	if err != nil {
+		return err
+	}
+	workers, err := c.Workers(ctx)
+	if err != nil {
+		return err
+	}
+	for _, worker := range workers {
+		if _, err := c.docker(ctx, "exec", worker.Name, "iptables", "-w", "-t", "nat", "-A", "POSTROUTING", "-p", "tcp", "-d", address, "--dport", port, "-j", "MASQUERADE"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // EnforcesNetworkPolicy reports whether the network plugin enforces NetworkPolicies. It tests this once for each
 // cluster: a pod that reaches the DNS server of the cluster over TCP must no longer reach it when a policy denies its
 // egress.
