@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -37,6 +38,8 @@ type Config struct {
 	// Patience is how long a call is repeated. One attempt may take half of it. 0 means four minutes, because Qdrant ends
 	// a snapshot that nobody has read for five.
 	Patience time.Duration
+	// Log, if set, receives the first failure of each call that is repeated.
+	Log *slog.Logger
 }
 
 // The errors that callers tell apart.
@@ -133,10 +136,15 @@ func (s *Store) try(ctx context.Context, act, key string, call func(context.Cont
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var last error
-	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(ctx context.Context) error {
-		err := call(ctx)
+	quiet := s.config.Log == nil
+	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(attempt context.Context) error {
+		err := call(attempt)
 		if last = lasting(err); last != nil {
 			return wait.Permanent(last)
+		}
+		if err != nil && ctx.Err() == nil && !quiet {
+			quiet = true
+			s.config.Log.Warn(fmt.Sprintf("%s %s%s: %v; trying again", act, s, key, err))
 		}
 		return err
 	})

@@ -129,7 +129,7 @@ func (s *settings) catalog() (c catalog.Catalog, err error) {
 	if c.Keys, err = catalog.ParseKeys(private, b.publicKeys); err != nil {
 		return c, err
 	}
-	b.store.Credentials.Env = s.process.Env
+	b.store.Credentials.Env, b.store.Log = s.process.Env, s.log
 	c.Store, err = store.New(b.store)
 	return c, err
 }
