@@ -60,10 +60,16 @@ func (i Identity) Alter(t testing.TB, c catalog.Catalog, old, altered string) {
 			if !bytes.Contains(tar.Bytes(), []byte(old)) {
 				continue
 			}
-			object, err := c.Write(t.Context(), contents.Summary.ID, "altered", ".tar", i.Format, func(to io.Writer) error {
-				_, err := to.Write(bytes.ReplaceAll(tar.Bytes(), []byte(old), []byte(altered)))
+			// Under the same key: an object with another one has no fingerprint, and would fail whatever it holds.
+			object := shard.Object
+			stored, err := c.Store.Upload(t.Context(), object.Key, func(to io.Writer) (err error) {
+				object.Digest, err = i.Format.Pack(to, func(to io.Writer) error {
+					_, err := to.Write(bytes.ReplaceAll(tar.Bytes(), []byte(old), []byte(altered)))
+					return err
+				})
 				return err
 			})
+			object.Stored = stored
 			require.NoError(t, err)
 			collection.Shards[n].Object, found = object, true
 		}
