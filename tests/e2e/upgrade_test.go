@@ -76,6 +76,16 @@ func TestUpgrades(t *testing.T) {
 	})
 	l := d.fillLibrary(t)
 
+	// First, because Helm writes the nulls of an upgrade into the revision before it, which a rollback then restores.
+	step(t, "old values are refused", func() {
+		before := uids(d.Pods(t))
+		err := d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reuse-values"}})
+		require.ErrorContains(t, err, "--reset-then-reuse-values")
+		err = d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}})
+		require.ErrorContains(t, err, "quotas.maxDiskUsagePercent", "the new name of a value")
+		require.Equal(t, before, uids(d.Pods(t)), "what is refused changes nothing")
+	})
+
 	t.Run("the_chart_turned_back_half_way", func(t *testing.T) {
 		s := l.beginScene(t)
 		first := d.Pods(t)[2]
@@ -90,12 +100,6 @@ func TestUpgrades(t *testing.T) {
 	t.Run("the_chart", func(t *testing.T) {
 		s := l.beginScene(t)
 		claims := d.claims(t)
-		before := uids(d.Pods(t))
-		err := d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reuse-values"}})
-		require.ErrorContains(t, err, "--reset-then-reuse-values")
-		err = d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}})
-		require.ErrorContains(t, err, "quotas.maxDiskUsagePercent", "the new name of a value")
-		require.Equal(t, before, uids(d.Pods(t)), "what is refused changes nothing")
 		d.Upgrade(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}, YAML: []string{renamed}})
 		s.awaitWhole(t, 3)
 		s.requireNothingLost(t, 3)
