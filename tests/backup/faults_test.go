@@ -236,6 +236,7 @@ func TestDamage(t *testing.T) {
 		}},
 		"one_altered_payload_value": {"another fingerprint", func(t *testing.T, f folder) {
 			f.works(t, "verify", source.flag)
+			f.identity.Alter(t, f.Catalog, showcase.Needle, showcase.Needle) // the control: rewriting alone changes nothing
 			f.works(t, "verify", source.flag)
 			alter(t, f)
 		}},
