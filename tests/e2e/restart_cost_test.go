@@ -16,7 +16,7 @@ import (
 )
 
 // TestRestartCost measures what clients notice of a restart, with this chart and with the official one, whose directory is
-// E2E_OFFICIAL_CHART. Both wait five seconds before a stop. docs/operations/upgrade.md has the figures.
+// E2E_OFFICIAL_CHART. Both wait five seconds before a stop.
 func TestRestartCost(t *testing.T) {
 	c := requireCluster(t)
 	official := os.Getenv("E2E_OFFICIAL_CHART")

@@ -7,21 +7,25 @@ Backups. The four Jobs have the same objects, so each template ranges over qdran
 {{ include "qdrant.fullname" . }}-backup
 {{- end }}
 
+{{/*
+The start of the names of a Job's objects. The name of a CronJob has at most 52 characters, and a release cannot take a
+shorter name without losing its claims.
+*/}}
+{{- define "qdrant.backup.namePrefix" -}}
+{{- $name := include "qdrant.fullname" . -}}
+{{- gt (len $name) 44 | ternary (printf "%s-%s" (trunc 37 $name) (sha256sum $name | trunc 6)) $name -}}
+{{- end }}
+
 {{/* The enabled Jobs as a list. Each has its command, name, namespace, the labels of its pods, and its values. */}}
 {{- define "qdrant.backup.jobs" -}}
 {{- $jobs := list -}}
 {{- $backup := .Values.backup -}}
-{{- /* The name of a CronJob has at most 52 characters. A release cannot take a shorter name without losing its claims. */ -}}
-{{- $name := include "qdrant.fullname" . -}}
-{{- if gt (len $name) 44 -}}
-{{- $name = printf "%s-%s" (trunc 37 $name) (sha256sum $name | trunc 6) -}}
-{{- end -}}
 {{- range $command, $values := dict "backup" $backup "prune" $backup.prune "verify" $backup.verify "restore" $backup.restore -}}
 {{- if and $backup.enabled (dig "enabled" true $values) -}}
 {{- $app := printf "%s-%s" (include "qdrant.name" $) $command -}}
 {{- $jobs = append $jobs (dict
   "command" $command
-  "name" (printf "%s-%s" $name $command)
+  "name" (printf "%s-%s" (include "qdrant.backup.namePrefix" $) $command)
   "namespace" (get $values "namespace" | default $.Release.Namespace)
   "labels" (dict "app" $app "app.kubernetes.io/name" $app "app.kubernetes.io/instance" $.Release.Name)
   "values" (pick $values "schedule" "existingSecret" "serviceAccountAnnotations")) -}}

@@ -1,5 +1,5 @@
 {{- if .Values.backup.enabled }}
-{{- $name := printf "%s-restore" (include "qdrant.fullname" .) }}
+{{- $name := printf "%s-restore" (include "qdrant.backup.namePrefix" .) }}
 # A restore reads the free space that the sidecars write on the claims.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,5 +1,5 @@
 {{- if .Values.backup.enabled }}
-{{- $name := printf "%s-restore" (include "qdrant.fullname" .) }}
+{{- $name := printf "%s-restore" (include "qdrant.backup.namePrefix" .) }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
