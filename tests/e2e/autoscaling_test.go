@@ -144,8 +144,9 @@ resources: {requests: {cpu: 800m, memory: 400Mi}}
 	})
 	step(t, "a full page cache adds no pod", func() {
 		for _, pod := range d.Pods(t) {
-			// Pages that are read again count as in use, as those of vectors on disk do.
-			_, err := c.Bash(t.Context(), d.namespace, pod.Name, "cd snapshots && dd if=/dev/zero of=f bs=1M count=600 conv=fsync && cat f f f >/dev/null")
+			// Pages that are read again count as in use, as those of vectors on disk do. A kernel may drop idle ones at any time.
+			_, err := c.Bash(t.Context(), d.namespace, pod.Name, `cd snapshots && dd if=/dev/zero of=f bs=1M count=600 conv=fsync || exit
+				while cat f; do sleep 3; done </dev/null >/dev/null 2>&1 &`)
 			require.NoError(t, err)
 		}
 		require.NoError(t, k8s.Steady(t.Context(), time.Minute, "three pods", func(ctx context.Context) error {
