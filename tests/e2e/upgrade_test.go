@@ -81,7 +81,7 @@ func TestUpgrades(t *testing.T) {
 		before := uids(d.Pods(t))
 		err := d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reuse-values"}})
 		require.ErrorContains(t, err, "--reset-then-reuse-values")
-		err = d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}})
+		err = d.UpgradeE(t, release.Chart, keeping())
 		require.ErrorContains(t, err, "quotas.maxDiskUsagePercent", "the new name of a value")
 		require.Equal(t, before, uids(d.Pods(t)), "what is refused changes nothing")
 	})
@@ -90,7 +90,7 @@ func TestUpgrades(t *testing.T) {
 		s := l.beginScene(t)
 		first := d.Pods(t)[2]
 		expectDenials(d.namespace) // the new tend runs under the old role for a moment
-		d.Upgrade(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}, YAML: []string{renamed}})
+		d.Upgrade(t, release.Chart, keeping(renamed))
 		_, err := c.WaitPodReplaced(t.Context(), d.namespace, first.Name, first.UID, timeouts.Rollout)
 		require.NoError(t, err)
 		d.Rollback(t, 0)
@@ -100,7 +100,7 @@ func TestUpgrades(t *testing.T) {
 	t.Run("the_chart", func(t *testing.T) {
 		s := l.beginScene(t)
 		claims := d.claims(t)
-		d.Upgrade(t, release.Chart, release.Values{Args: []string{"--reset-then-reuse-values"}, YAML: []string{renamed}})
+		d.Upgrade(t, release.Chart, keeping(renamed))
 		s.awaitWhole(t, 3)
 		s.requireNothingLost(t, 3)
 		now := d.claims(t)

@@ -101,7 +101,7 @@ func (c *Cluster) Masquerade(ctx context.Context, server string) error {
 		return err
 	}
 	for _, worker := range workers {
-		if _, err := c.docker(ctx, "exec", worker.Name, "iptables", "-w", "-t", "nat", "-A", "POSTROUTING", "-p", "tcp", "-d", address, "--dport", port, "-j", "MASQUERADE"); err != nil {
+		if err := c.OnNode(ctx, worker.Name, "iptables", "-w", "-t", "nat", "-A", "POSTROUTING", "-p", "tcp", "-d", address, "--dport", port, "-j", "MASQUERADE"); err != nil {
 			return err
 		}
 	}
