@@ -37,7 +37,7 @@ func TestRenewals(t *testing.T) {
 		looked := w.looked()
 		w.eventually("it has looked often", func() bool { return w.looked() > looked+20 })
 		assert.Equal(t, []int{0}, deleted(), "the others wait")
-		assert.Contains(t, w.logged(), "deleting pod q-0 so that its server uses the renewed certificate")
+		assert.Contains(t, w.logged(), "deleting pod q-0 so that its server reads the new certificates")
 
 		w.edit(func() { w.pods[0] = kube.Pod{Name: "q-0", UID: "new", Ready: true} })
 		w.eventually("the next pod is deleted", func() bool { return len(deleted()) > 0 })
