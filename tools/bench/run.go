@@ -36,12 +36,6 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	for _, m := range s.opponents.missing {
 		s.note("not measured: against %s: %s", m.Opponent, m.Why)
 	}
-	if s.data, err = provideData(ctx, o); err != nil {
-		return nil, err
-	}
-	s.report.Data = s.data.info
-	s.say("%s: %d points, %d queries; true neighbours took %.1f s", s.data.info.Set, s.data.info.Points, s.data.info.Queries, s.data.info.TruthSeconds)
-
 	if s.files, err = os.MkdirTemp("", "vector-bench-files-"); err != nil {
 		return nil, fmt.Errorf("making a directory for files: %w", err)
 	}
@@ -54,6 +48,13 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if err := s.connect(ctx); err != nil {
 		return nil, err
 	}
+	// The data can take minutes to download, so a wrong connection has to fail first.
+	if s.data, err = provideData(ctx, o); err != nil {
+		return nil, err
+	}
+	s.report.Data = s.data.info
+	s.say("%s: %d points, %d queries; true neighbours took %.1f s", s.data.info.Set, s.data.info.Points, s.data.info.Queries, s.data.info.TruthSeconds)
+
 	if err := s.describe(ctx); err != nil {
 		return nil, err
 	}
