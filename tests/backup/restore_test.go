@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"net/http"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -30,10 +31,11 @@ func (s servers) beginLedger(t *testing.T) *ledger.Ledger {
 }
 
 // TestRestore: Given a backup of three peers that was taken under writes; When it is restored; Then clients see what they saw, and each
-// id of the ledger has a value from the time of the backup.
+// id of the ledger has a value from the time of the backup. QDRANT_PREVIOUS_BIN, if it is set, is the server of the source. The first restore
+// then goes from that version to the version of QDRANT_BIN.
 func TestRestore(t *testing.T) {
 	t.Parallel()
-	f, source := newFolder(t, startStore(t)), startServers(t, 3, qdrantprocess.Options{})
+	f, source := newFolder(t, startStore(t)), startServers(t, 3, qdrantprocess.Options{Binary: os.Getenv("QDRANT_PREVIOUS_BIN")})
 	assert.Contains(t, f.works(t, "backup", source.flag), "nothing to back up")
 	source.CreateTuned(t, 2)
 	source.CreateKeyed(t)
