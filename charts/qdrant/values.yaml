@@ -543,8 +543,7 @@ persistence:
     # @type: size
     size: 10Gi
     # -- StorageClass. null: the default of the cluster. "": no class, for volumes that were created by hand.
-    # @type: string|null
-    # @pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+    # @type: nameOrEmpty|null
     storageClass: null
     # -- VolumeAttributesClass, for storage drivers that can change the performance of a volume (Kubernetes 1.34 or later).
     # @type: name|null
@@ -567,8 +566,7 @@ persistence:
     # @type: size
     size: 10Gi
     # -- StorageClass. null: the default of the cluster.
-    # @type: string|null
-    # @pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+    # @type: nameOrEmpty|null
     storageClass: null
     # -- VolumeAttributesClass, for storage drivers that can change the performance of a volume (Kubernetes 1.34 or later).
     # @type: name|null
@@ -592,8 +590,7 @@ persistence:
     # @type: size
     size: 10Gi
     # -- StorageClass. null: the default of the cluster.
-    # @type: string|null
-    # @pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
+    # @type: nameOrEmpty|null
     storageClass: null
     # -- VolumeAttributesClass, for storage drivers that can change the performance of a volume (Kubernetes 1.34 or later).
     # @type: name|null

@@ -3,6 +3,7 @@ package render
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -461,4 +462,25 @@ func rendered(t *testing.T, layers ...string) string {
 	files, err := chart.Files(t, string(merged))
 	require.NoError(t, err, "rendering %s", layers[1:])
 	return chart.Join(files)
+}
+
+// TestLengthsOfNames holds the schema to the lengths that the API server allows (k8s.io/apimachinery/pkg/util/validation).
+func TestLengthsOfNames(t *testing.T) {
+	t.Parallel()
+	for key, c := range map[string]struct {
+		values  string
+		longest int
+	}{
+		"commonLabels":                  {`commonLabels: {%s/a: b}`, 253},
+		"podAnnotations":                {`podAnnotations: {%s/a: b}`, 253},
+		"resources.limits":              {`resources: {limits: {%s/a: 1}}`, 244},
+		"persistence.data.storageClass": {`persistence: {data: {storageClass: %s}}`, 253},
+	} {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			name := strings.Repeat("a", c.longest)
+			chart.Render(t, fmt.Sprintf(c.values, name))
+			assert.ErrorContains(t, chart.RenderErr(t, fmt.Sprintf(c.values, name+"a")), "/"+strings.ReplaceAll(key, ".", "/"))
+		})
+	}
 }

@@ -27,6 +27,7 @@
 //	amounts:              requests or limits of a container: quantities, or null, by resource.
 //	port, intOrPercent:   as in a Service and in a PodDisruptionBudget.
 //	name:                 the name of an object.
+//	nameOrEmpty:          a name, or "".
 //	hostname:             a DNS name, which can begin with "*.".
 //	entry:                a key in a Secret or ConfigMap.
 //	qualifiedName:        the key of a label, and names of that form.

@@ -257,6 +257,7 @@ func TestTypes(t *testing.T) {
 		{"duration", "# @type: duration\na: 30s", []string{`5m`, `24h`, `90d`, `99999d`}, []string{`30`, `30 s`, `30sec`, `""`, `s`, `null`, `0s`, `1h30m`, `500ms`, `1.5h`, `1w`, `100000d`}},
 		{"name", "# @type: name\na: b", []string{`"1"`, `a-b.c`}, []string{`""`, `B`, `a_b`, `-a`, `a-`, `a..b`, `a.`, "\"" + strings.Repeat("a", 254) + "\""}},
 		{"name or null", "# @type: name|null\na: null", []string{`b`, `null`}, []string{`B`, "\"" + strings.Repeat("a", 254) + "\""}},
+		{"nameOrEmpty", "# @type: nameOrEmpty\na: b", []string{`a.b`, `""`}, []string{`A`, strings.Repeat("a", 254)}},
 		{"hostname", "# @type: hostname\na: b", []string{`a.example.org`, `"*.example.org"`}, []string{`"*"`, `a.*.org`, `A.org`, `https://a`}},
 		{"entry", "# @type: entry\na: b", []string{`tls.crt`, `.a`, `A_b-c`}, []string{`""`, `.`, `..a`, `a/b`, `a b`}},
 		{"qualifiedName", "# @type: qualifiedName\na: b", []string{`a/b`, `a.b/C_d.e`, `"1"`}, []string{`""`, `a/`, `/a`, `a/b/c`, `A/b`, `a/-b`, strings.Repeat("a", 64)}},

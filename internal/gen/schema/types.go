@@ -24,6 +24,7 @@ type node struct {
 	PatternProperties    map[string]*node `json:"patternProperties,omitempty"`
 	Required             []string         `json:"required,omitempty"`
 	Properties           map[string]*node `json:"properties,omitempty"`
+	AllOf                []*node          `json:"allOf,omitempty"`
 	If                   *node            `json:"if,omitempty"`
 	Else                 *node            `json:"else,omitempty"`
 	Default              json.RawMessage  `json:"default,omitempty"`
@@ -65,7 +66,9 @@ const (
 	resourcePattern = `^(cpu|memory|ephemeral-storage|hugepages-[1-9][0-9]{0,3}[KMG]i|` + subdomain + `/` + qualifiedPart + `)$`
 
 	maxNameLength = 253
-	maxInt32      = "2147483647"
+	// The name of an extended resource must also be valid in a quota (IsExtendedResourceName in Kubernetes).
+	maxResourcePrefix = maxNameLength - len("requests.")
+	maxInt32          = "2147483647"
 )
 
 // schedulePattern has no ranges, because no pattern can tell whether one ends before it begins.
@@ -107,8 +110,10 @@ func namedType(name string) (*node, error) {
 		return &node{Type: types{"string"}, Pattern: pattern, MaxLength: maxNameLength}
 	}
 	// Not by propertyNames, whose violations Helm reports at a wrong place.
-	named := func(names string, values *node) *node {
-		return &node{Type: types{"object"}, PatternProperties: map[string]*node{names: values}, AdditionalProperties: false}
+	named := func(names string, maxPrefix int, values *node) *node {
+		// One pattern cannot check both the form and the length of the prefix.
+		length := &node{PatternProperties: map[string]*node{fmt.Sprintf(`^[^/]{0,%d}(/|$)`, maxPrefix): {}}, AdditionalProperties: false}
+		return &node{Type: types{"object"}, PatternProperties: map[string]*node{names: values}, AdditionalProperties: false, AllOf: []*node{length}}
 	}
 	switch name {
 	case "string", "number", "boolean", "null", "object":
@@ -123,7 +128,7 @@ func namedType(name string) (*node, error) {
 		return &node{Type: types{"string", "number"}, Pattern: sizePattern, Minimum: "1"}, nil
 	case "amounts":
 		amount := &node{Type: types{"string", "number", "null"}, Pattern: quantityPattern, Minimum: "0"}
-		return named(resourcePattern, amount), nil
+		return named(resourcePattern, maxResourcePrefix, amount), nil
 	case "duration":
 		return text(durationPattern), nil
 	case "port":
@@ -132,6 +137,8 @@ func namedType(name string) (*node, error) {
 		return &node{Type: types{"integer", "string"}, Pattern: percentPattern, Minimum: "0", Maximum: maxInt32}, nil
 	case "name":
 		return bounded(namePattern), nil
+	case "nameOrEmpty":
+		return bounded(`^(` + subdomain + `)?$`), nil
 	case "hostname":
 		return bounded(hostnamePattern), nil
 	case "entry":
@@ -143,9 +150,9 @@ func namedType(name string) (*node, error) {
 	case "cidr":
 		return text(cidrPattern), nil
 	case "labels":
-		return named(qualifiedNamePattern, text(labelValuePattern)), nil
+		return named(qualifiedNamePattern, maxNameLength, text(labelValuePattern)), nil
 	case "annotations":
-		return named(qualifiedNamePattern, &node{Type: types{"string"}}), nil
+		return named(qualifiedNamePattern, maxNameLength, &node{Type: types{"string"}}), nil
 	}
 	return nil, fmt.Errorf("@type: unknown type %q", name)
 }
@@ -193,7 +200,7 @@ func (n *node) union(branch *node) error {
 		n.Items = branch.Items
 	}
 	if branch.AdditionalProperties != nil {
-		n.AdditionalProperties, n.PatternProperties = branch.AdditionalProperties, branch.PatternProperties
+		n.AdditionalProperties, n.PatternProperties, n.AllOf = branch.AdditionalProperties, branch.PatternProperties, branch.AllOf
 	}
 	return nil
 }
