@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -49,27 +50,35 @@ func (n *nginx) visit(t *testing.T, browser string) string {
 		// Chromium's sandbox does not work for root, and not in most containers.
 		arguments = []string{"--headless", "--no-sandbox", "--disable-gpu", "--user-data-dir=" + profile, url}
 	}
-	command := exec.CommandContext(context.WithoutCancel(t.Context()), browser, arguments...)
-	command.Env = append(os.Environ(), "HOME="+profile)
-	log := filepath.Join(n.directory, "browser.log")
-	process, err := childprocess.Start(command, childprocess.Files{Log: log})
-	require.NoError(t, err)
-	defer process.Kill()
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Patience)
+	command := exec.CommandContext(ctx, browser, arguments...)
+	var output bytes.Buffer
+	command.Env, command.Stdout, command.Stderr = append(os.Environ(), "HOME="+profile), &output, &output
+	// The command may be a script that starts the browser. Run kills both, so that nothing writes to the profile after the test.
+	var exit error
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		exit = childprocess.Run(ctx, command)
+	}()
+	defer func() {
+		cancel()
+		<-ended
+	}()
 
 	report := regexp.MustCompile(`/collections/dashboard:([A-Za-z:]+)`)
-	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Patience)
-	defer cancel()
 	result := ""
 	require.NoError(t, wait.Until(ctx, "the report of the page", wait.Options{}, func(context.Context) error {
 		if found := report.FindStringSubmatch(n.accessLog(t)); found != nil {
 			result = found[1]
 			return nil
 		}
-		if !process.Running() {
-			text, err := os.ReadFile(log)
-			return wait.Permanent(errors.Join(fmt.Errorf("the browser ended: %s", text), err))
+		select {
+		case <-ended:
+			return wait.Permanent(errors.Join(fmt.Errorf("the browser ended: %s", &output), exit))
+		default:
+			return errors.New("not yet")
 		}
-		return errors.New("not yet")
 	}))
 	return result
 }
