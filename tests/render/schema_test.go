@@ -128,7 +128,6 @@ func TestUntypedObjectsHaveAReason(t *testing.T) {
 
 func TestBadValuesAreRefused(t *testing.T) {
 	t.Parallel()
-	at := func(path string) []string { return []string{"'/" + strings.ReplaceAll(path, ".", "/") + "'"} }
 	refuses(t, map[string]refusal{
 		"fewer than no replicas":               {values: `replicas: -1`, want: at("replicas")},
 		"half a replica":                       {values: `replicas: 2.5`, want: at("replicas")},
@@ -464,6 +463,9 @@ func rendered(t *testing.T, layers ...string) string {
 	return chart.Join(files)
 }
 
+// at returns what Helm's message contains when the schema refuses the value at a path such as "a.b".
+func at(path string) []string { return []string{"'/" + strings.ReplaceAll(path, ".", "/") + "'"} }
+
 // TestLengthsOfNames holds the schema to the lengths that the API server allows (k8s.io/apimachinery/pkg/util/validation).
 func TestLengthsOfNames(t *testing.T) {
 	t.Parallel()
@@ -480,7 +482,7 @@ func TestLengthsOfNames(t *testing.T) {
 			t.Parallel()
 			name := strings.Repeat("a", c.longest)
 			chart.Render(t, fmt.Sprintf(c.values, name))
-			assert.ErrorContains(t, chart.RenderErr(t, fmt.Sprintf(c.values, name+"a")), "/"+strings.ReplaceAll(key, ".", "/"))
+			assert.ErrorContains(t, chart.RenderErr(t, fmt.Sprintf(c.values, name+"a")), at(key)[0])
 		})
 	}
 }
