@@ -194,6 +194,8 @@ type behind struct {
 	peer topology.Member
 	// lacks is what it has lacked for so long; keeps is what it would lose.
 	lacks, keeps []string
+	// leader is the peer that it was compared with.
+	leader topology.Member
 }
 
 // suspicion is what is known of lasting disagreements.
@@ -250,7 +252,7 @@ func (l *loop) findBehind(ctx context.Context, p topology.Picture) []behind {
 		still := slices.DeleteFunc(slices.Clone(lacked), func(subject string) bool { return !slices.Contains(before[m.ID], subject) })
 		if len(still) > 0 {
 			keeps := append(slices.Clone(r.more), needed(p, theirs, reports, m.ID)...)
-			l.suspicion.behind = append(l.suspicion.behind, behind{peer: m, lacks: still, keeps: keeps})
+			l.suspicion.behind = append(l.suspicion.behind, behind{peer: m, lacks: still, keeps: keeps, leader: leader})
 		}
 	}
 	return l.suspicion.behind
@@ -292,8 +294,32 @@ func leads(p topology.Picture) (leader topology.Member, found bool) {
 	return leader, found
 }
 
+// leaderLacks returns the subjects in which most peers differ from the leader, and which they would lose by taking over
+// its state. Raft elects a leader by its log alone, so a peer that has lost a collection from its volume can win.
+func leaderLacks(list []behind) []string {
+	var subjects []string
+	peers := map[string]int{}
+	for _, b := range list {
+		for _, subject := range slices.Compact(slices.Sorted(slices.Values(b.keeps))) {
+			if !slices.Contains(b.lacks, subject) {
+				continue
+			}
+			if peers[subject]++; peers[subject] == len(b.leader.Peers)/2+1 {
+				subjects = append(subjects, subject)
+			}
+		}
+	}
+	slices.Sort(subjects)
+	return subjects
+}
+
 // behindNotes reports the peers that a person has to look at.
 func behindNotes(list []behind) []Note {
+	if subjects := leaderLacks(list); len(subjects) > 0 {
+		leader := list[0].leader
+		return []Note{{Reason: PeerBehind, Subject: "the leader " + leader.String(), Text: fmt.Sprintf("the leader, %s, differs from most peers in %s: "+
+			"restart its pod, so that another peer leads; see docs/alerts/QdrantPeersDisagree.md", leader, FirstNames(subjects, mostNames)), Warning: true}}
+	}
 	var notes []Note
 	for _, b := range list {
 		if len(b.keeps) > 0 {

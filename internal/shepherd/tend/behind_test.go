@@ -190,6 +190,32 @@ func TestAVerdictCountsForOneLeader(t *testing.T) {
 	assert.Equal(t, []string{"collection d", "shard d/0"}, find(lastingDoubt + 2*readAgain + time.Second)[103])
 }
 
+// TestTheNoteNamesALeaderThatIsBehind: a person who took the followers for the faulty ones would have them delete the
+// only copies of a collection.
+func TestTheNoteNamesALeaderThatIsBehind(t *testing.T) {
+	t.Parallel()
+	type list = []clusterapi.CollectionState
+	c, d := collectionOn("c", 102, 103), collectionOn("d", 103)
+	notes := func(collections ...list) []Note {
+		s := wellScene(3)
+		l := staged(s, collections...)
+		var found []behind
+		for _, after := range []time.Duration{0, lastingDoubt, lastingDoubt + readAgain} {
+			found = l.findBehind(t.Context(), topology.Draw(now.Add(after), s.views))
+		}
+		return behindNotes(found)
+	}
+	got := notes(nil, list{c}, list{c})
+	require.Len(t, got, 1)
+	assert.Contains(t, got[0].Text, "the leader, peer 101 (q-0), differs from most peers in collection c: restart its pod")
+
+	got = notes(list{c}, list{c}, list{c, d})
+	require.Len(t, got, 1)
+	assert.Contains(t, got[0].Text, "peer 103 (q-2) has not had the leader's state of collection d", "most peers agree with the leader")
+
+	assert.Empty(t, notes(list{collectionOn("e", 101)}, nil, nil), "the followers lose nothing, so tend corrects them")
+}
+
 // counts counts the requests to take over the leader's state, and says which leader the server follows.
 type counts struct {
 	Peer

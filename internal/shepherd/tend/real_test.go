@@ -1,6 +1,8 @@
 package tend
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -102,41 +105,66 @@ func TestQuotasOfRealServers(t *testing.T) {
 	}
 }
 
+// awaitWithRole waits for a condition, and meanwhile keeps a server in the role of the leader or of a follower. Any
+// restart, and any pause of a busy machine, can cause an election that any peer can win.
+func awaitWithRole(t *testing.T, cluster *qdrantprocess.Cluster, server *qdrantprocess.Server, leads bool, what string, condition func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	leader := func() (found *qdrantprocess.Server) {
+		require.NoError(t, wait.Until(ctx, "a leader", wait.Options{}, func(ctx context.Context) error {
+			for _, found = range cluster.Servers {
+				if view, err := clusterapi.New(found.URL(), "").Cluster(ctx); err == nil && view.Raft.Leader == view.PeerID {
+					return nil
+				}
+			}
+			return errors.New("no peer leads")
+		}))
+		return found
+	}
+	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: time.Second}, func(context.Context) error {
+		if present := leader(); (present == server) != leads {
+			present.Kill()
+			leader()
+			require.NoError(t, present.Start(t.Context()))
+			return fmt.Errorf("%s was the leader", present.Name)
+		}
+		if !condition() {
+			return errors.New("not yet")
+		}
+		return nil
+	}))
+}
+
 // TestARealPeerThatLostACollectionTakesOverTheLeadersState: a folder of a peer that has a copy of everything is gone
-// from its volume. The server starts without the collection, and the consensus does not tell it again.
+// from its volume. The server starts without the collection, and the consensus does not tell it again. While that peer
+// leads, tend only reports it.
 func TestARealPeerThatLostACollectionTakesOverTheLeadersState(t *testing.T) {
-	servers := qdrantprocess.Start(t, 3, qdrantprocess.Options{}).Servers
-	client := func(ordinal int) *clusterapi.Client { return clusterapi.New(servers[ordinal].URL(), "") }
+	cluster := qdrantprocess.Start(t, 3, qdrantprocess.Options{})
+	servers, damaged := cluster.Servers, cluster.Servers[2]
 	put(t, servers[0], "/collections/words", `{"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 3}`)
+	require.NoError(t, cluster.AwaitActive(t.Context(), "words", 3))
 	put(t, servers[0], "/collections/words/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2]}, {"id": 2, "vector": [3, 4]}]}`)
+	whole := func(server *qdrantprocess.Server) bool {
+		page, err := clusterapi.New(server.URL(), "").ScrollReplica(t.Context(), "words", 0, clusterapi.ScrollRequest{Limit: 10})
+		return err == nil && len(page.Points) == 2
+	}
 
 	w := realFixture(t, servers)
-	behind := -1
-	for ordinal, server := range servers {
-		view, err := clusterapi.New(server.URL(), "").Cluster(t.Context())
-		require.NoError(t, err)
-		if view.Raft.Leader != view.PeerID {
-			behind = ordinal
-		}
-	}
-	require.NoError(t, servers[behind].Stop())
-	require.NoError(t, os.RemoveAll(filepath.Join(servers[behind].Storage(), "collections", "words")))
-	require.NoError(t, servers[behind].Start(t.Context()))
-	require.Eventually(t, func() bool {
-		names, err := client(behind).Collections(t.Context())
+	peer := fmt.Sprintf("peer %d (%s)", w.claims[2].Peer, damaged.Name)
+	require.NoError(t, damaged.Stop())
+	require.NoError(t, os.RemoveAll(filepath.Join(damaged.Storage(), "collections", "words")))
+	require.NoError(t, damaged.Start(t.Context()))
+	awaitWithRole(t, cluster, damaged, true, "a leader without the collection", func() bool {
+		names, err := clusterapi.New(damaged.URL(), "").Collections(t.Context())
 		return err == nil && len(names) == 0
-	}, patience, 100*time.Millisecond, "the server starts, without the collection")
+	})
 
 	w.run(w.realOptions(servers))
-	count := func() int {
-		page, err := client(behind).ScrollReplica(t.Context(), "words", 0, clusterapi.ScrollRequest{Limit: 10})
-		if err != nil {
-			return -1
-		}
-		return len(page.Points)
-	}
-	require.Eventually(t, func() bool { return count() == 2 }, patience, time.Second, "its copy is whole again")
-	assert.True(t, w.told(fmt.Sprintf("StateRecovered: peer %d (%s) takes over the state", w.claims[behind].Peer, servers[behind].Name)))
+	awaitWithRole(t, cluster, damaged, true, "the note on the leader", func() bool { return w.told("PeerBehind: the leader, " + peer) })
+	assert.False(t, w.told("StateRecovered"))
+	awaitWithRole(t, cluster, damaged, false, "three whole copies", func() bool { return whole(servers[0]) && whole(servers[1]) && whole(damaged) })
+	assert.True(t, w.told("StateRecovered: "+peer+" takes over the state"))
 }
 
 // TestARealSurvivor: two of three volumes are lost, and a person goes on with the third server, whose start makes it
