@@ -118,9 +118,11 @@ func (p *Process) Stop(grace time.Duration) error {
 	}
 }
 
-// Kill ends the process at once and waits until it is gone.
+// Kill ends the process and the rest of its group at once, and waits until the process is gone.
 func (p *Process) Kill() {
-	_ = p.Process.Kill() // it may have ended
+	if p.Running() { // afterwards, the ID of the group may belong to others
+		_ = killGroup(p.Process)
+	}
 	<-p.exited
 }
 

@@ -152,13 +152,24 @@ func TestAProcessThatIgnoresSIGTERMIsKilled(t *testing.T) {
 	command := exec.Command("/bin/sh", "-c", "trap '' TERM; echo begun; while :; do sleep 1; done")
 	ready := make(chan struct{})
 	command.Stdout = &onWrite{sync.OnceFunc(func() { close(ready) })}
-	command.WaitDelay = time.Millisecond // its sleep keeps the output open
 	p, err := Start(command, Files{})
 	require.NoError(t, err)
 	<-ready
 	require.ErrorContains(t, p.Stop(time.Millisecond), "/bin/sh was killed: it was still running 1ms after SIGTERM")
 	require.ErrorContains(t, p.Wait(), "signal: killed")
-	_ = killGroup(command.Process)
+}
+
+func TestAKilledProcessLeavesNoWorkers(t *testing.T) {
+	t.Parallel()
+	command := exec.Command("/bin/sh", "-c", "sleep 600 >/dev/null & echo begun; wait")
+	ready := make(chan struct{})
+	command.Stdout = &onWrite{sync.OnceFunc(func() { close(ready) })}
+	ended := holders(t, command)
+	p, err := Start(command, Files{})
+	require.NoError(t, err)
+	<-ready
+	p.Kill()
+	require.NoError(t, ended())
 }
 
 func TestACancelledCommandEndsWithItsWorkers(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -51,20 +52,14 @@ func (n *nginx) visit(t *testing.T, browser string) string {
 		arguments = []string{"--headless", "--no-sandbox", "--disable-gpu", "--user-data-dir=" + profile, url}
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Patience)
-	command := exec.CommandContext(ctx, browser, arguments...)
+	defer cancel()
+	command := exec.CommandContext(t.Context(), browser, arguments...)
 	var output bytes.Buffer
 	command.Env, command.Stdout, command.Stderr = append(os.Environ(), "HOME="+profile), &output, &output
-	// The command may be a script that starts the browser. Run kills both, so that nothing writes to the profile after the test.
-	var exit error
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		exit = childprocess.Run(ctx, command)
-	}()
-	defer func() {
-		cancel()
-		<-ended
-	}()
+	command.WaitDelay = 5 * time.Second // a helper of the browser may keep the output open
+	process, err := childprocess.Start(command, childprocess.Files{})
+	require.NoError(t, err)
+	defer process.Kill()
 
 	report := regexp.MustCompile(`/collections/dashboard:([A-Za-z:]+)`)
 	result := ""
@@ -74,8 +69,8 @@ func (n *nginx) visit(t *testing.T, browser string) string {
 			return nil
 		}
 		select {
-		case <-ended:
-			return wait.Permanent(errors.Join(fmt.Errorf("the browser ended: %s", &output), exit))
+		case <-process.Exited():
+			return wait.Permanent(errors.Join(fmt.Errorf("the browser ended: %s", &output), process.Wait()))
 		default:
 			return errors.New("not yet")
 		}
