@@ -318,13 +318,13 @@ func behindNotes(list []behind) []Note {
 	if subjects := leaderLacks(list); len(subjects) > 0 {
 		leader := list[0].leader
 		return []Note{{Reason: PeerBehind, Subject: "the leader " + leader.String(), Text: fmt.Sprintf("the leader, %s, differs from most peers in %s: "+
-			"restart its pod, so that another peer leads; see docs/alerts/QdrantPeersDisagree.md", leader, FirstNames(subjects, mostNames)), Warning: true}}
+			"another peer must lead before it can be corrected; see docs/alerts/QdrantPeersDisagree.md", leader, FirstNames(subjects, mostNames)), Warning: true}}
 	}
 	var notes []Note
 	for _, b := range list {
 		if len(b.keeps) > 0 {
 			notes = append(notes, Note{Reason: PeerBehind, Subject: b.peer.String(), Text: fmt.Sprintf("%s has not had the leader's state of %s for a minute, and would lose %s if it took that state over: "+
-				"see docs/alerts/QdrantPeersDisagree.md", b.peer, FirstNames(b.lacks, mostNames), FirstNames(b.keeps, mostNames)), Warning: true})
+				"either of the two may be at fault; see docs/alerts/QdrantPeersDisagree.md", b.peer, FirstNames(b.lacks, mostNames), FirstNames(b.keeps, mostNames)), Warning: true})
 		}
 	}
 	return notes

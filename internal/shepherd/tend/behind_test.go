@@ -207,7 +207,7 @@ func TestTheNoteNamesALeaderThatIsBehind(t *testing.T) {
 	}
 	got := notes(nil, list{c}, list{c})
 	require.Len(t, got, 1)
-	assert.Contains(t, got[0].Text, "the leader, peer 101 (q-0), differs from most peers in collection c: restart its pod")
+	assert.Contains(t, got[0].Text, "the leader, peer 101 (q-0), differs from most peers in collection c: another peer must lead")
 
 	got = notes(list{c}, list{c}, list{c, d})
 	require.Len(t, got, 1)
