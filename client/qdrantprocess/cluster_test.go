@@ -2,6 +2,7 @@ package qdrantprocess_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
 
 // get reads the view of the cluster that a server has.
@@ -50,6 +52,13 @@ func TestThreeServersFormACluster(t *testing.T) {
 	require.ErrorContains(t, cluster.Servers[0].LoseVolume(), "it is running")
 	require.NoError(t, second.LoseVolume())
 	assert.NoDirExists(t, second.Storage())
+	// The killed server may have been the leader, and a peer cannot join without one.
+	require.NoError(t, wait.Until(ctx, "a leader", wait.Options{}, func(context.Context) error {
+		if !strings.Contains(get(t, cluster.Servers[0], "sesame")+get(t, cluster.Servers[2], "sesame"), `"role":"Leader"`) {
+			return errors.New("no running server leads")
+		}
+		return nil
+	}))
 	require.NoError(t, second.Start(ctx), "a peer that held no shards may come back under its old address")
 	require.NoError(t, cluster.AwaitReady(ctx))
 }

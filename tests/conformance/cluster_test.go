@@ -309,6 +309,11 @@ func removed(r *tape) {
 	ctx, c := r.t.Context(), r.of.client(0)
 	var err error
 	for range 5 {
+		for r.leaderOf(0) == r.ids[1] { // the recorded answers are those of a follower
+			r.stopAndElect(1)
+			require.NoError(r.t, r.of.start(1))
+			r.members(1, 3)
+		}
 		err = c.RemovePeer(ctx, r.ids[1])
 		stopped := false
 		r.of.until(r.t, "server 1 sees that it was removed, or stands for election", func() bool {
@@ -360,7 +365,7 @@ func emptied(r *tape) {
 	r.cluster(1)
 
 	// Now that of a peer that is still a member, and has no shards.
-	require.NoError(r.t, r.of.stop(1))
+	r.stopAndElect(1)
 	require.NoError(r.t, r.of.loseVolume(1))
 	require.NoError(r.t, r.of.start(1))
 	r.meet(1)
@@ -374,7 +379,7 @@ var whoseAddress = regexp.MustCompile(`peer URI \S+ already used by peer \d+ whi
 
 func lostVolume(r *tape) {
 	ctx, c, p := r.t.Context(), r.of.client(0), r.ids
-	require.NoError(r.t, r.of.stop(2))
+	r.stopAndElect(2)
 	require.NoError(r.t, r.of.loseVolume(2))
 	err := r.of.start(2)
 	require.Error(r.t, err)
@@ -396,7 +401,7 @@ func abandoned(r *tape) {
 	ctx := r.t.Context()
 	r.raw(0, create("lone", map[string]any{"shard_number": 1, "replication_factor": 1}), false)
 	r.bring("lone", 2)
-	require.NoError(r.t, r.of.stop(2))
+	r.stopAndElect(2)
 	require.NoError(r.t, r.of.loseVolume(2))
 	c := r.of.client(1)
 	r.insists("replicate from the lost peer", func() error { return c.ReplicateShard(ctx, "lone", 0, r.ids[2], r.ids[1], "") })
@@ -426,6 +431,17 @@ func (r *tape) leaderOf(ordinal int) clusterapi.PeerID {
 	view, err := r.of.client(ordinal).Cluster(r.t.Context())
 	require.NoError(r.t, err)
 	return view.Raft.Leader
+}
+
+// stopAndElect stops a server other than 0, and waits until another one leads. A proposal that is forwarded to a stopped
+// leader is lost.
+func (r *tape) stopAndElect(ordinal int) {
+	r.t.Helper()
+	require.NoError(r.t, r.of.stop(ordinal))
+	r.of.until(r.t, "a running server leads", func() bool {
+		leader := r.leaderOf(0)
+		return leader != 0 && leader != r.ids[ordinal]
+	})
 }
 
 func removedWhileAway(r *tape) {
@@ -468,7 +484,8 @@ func noMajority(r *tape) {
 		want = "Service internal error: Waiting for consensus operation commit failed. Timeout set at: 10 seconds"
 	}
 	var answer *clusterapi.Error
-	require.ErrorAs(r.t, r.of.client(0).RemovePeer(ctx, r.ids[2]), &answer)
+	// A leader keeps the proposal in its log, and may commit it when the others are back. So it names no real peer.
+	require.ErrorAs(r.t, r.of.client(0).RemovePeer(ctx, 5), &answer)
 	require.Equal(r.t, want, answer.Message)
 	r.note("remove a peer: %d, after as long as the server waits", answer.Status)
 	require.NoError(r.t, r.of.start(1))

@@ -316,7 +316,7 @@ func TestRealServers(t *testing.T) {
 	}
 	step("first install, all pods at once, no crash", func(t *testing.T) {
 		c.upAll(t, c.pods...)
-		c.pods[0].call(t, http.MethodPut, "/collections/c", `{"vectors":{"size":4,"distance":"Dot"},"shard_number":6,"replication_factor":3}`)
+		c.pods[0].call(t, http.MethodPut, "/collections/c?timeout=120", `{"vectors":{"size":4,"distance":"Dot"},"shard_number":6,"replication_factor":3}`)
 	})
 	step("full-cluster restart", func(t *testing.T) {
 		for _, p := range c.pods {
@@ -327,7 +327,7 @@ func TestRealServers(t *testing.T) {
 	step("a stop is held until a pod that was down is whole again", func(t *testing.T) {
 		p, away := c.pods[1], c.pods[2]
 		// Of its three shards each two pods share one, so that a pod's stop depends on either of the others.
-		p.call(t, http.MethodPut, "/collections/d", `{"vectors":{"size":4,"distance":"Dot"},"shard_number":3,"replication_factor":2}`)
+		p.call(t, http.MethodPut, "/collections/d?timeout=120", `{"vectors":{"size":4,"distance":"Dot"},"shard_number":3,"replication_factor":2}`)
 		away.kill()
 		var points []string
 		for i := range 100 {

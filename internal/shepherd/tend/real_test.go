@@ -60,7 +60,7 @@ func realFixture(t *testing.T, servers []*qdrantprocess.Server) *fixture {
 // realOptions balance nothing.
 func (w *fixture) realOptions(servers []*qdrantprocess.Server) Options {
 	options := w.options()
-	options.Interval, options.Settings.Strategy = time.Second, plan.None
+	options.Interval, options.Timeout, options.Settings.Strategy = time.Second, 30*time.Second, plan.None
 	options.Peer = func(pod string) Peer {
 		return clusterapi.New(servers[slices.IndexFunc(servers, func(s *qdrantprocess.Server) bool { return s.Name == pod })].URL(), "")
 	}
@@ -186,10 +186,10 @@ func TestARealSurvivor(t *testing.T) {
 	const vectors = `"vectors": {"size": 2, "distance": "Dot"}`
 	put(t, survivor, "/collections/kept", `{`+vectors+`, "shard_number": 2, "replication_factor": 3}`)
 	put(t, survivor, "/collections/half", `{`+vectors+`, "shard_number": 3, "replication_factor": 1}`)
-	for _, collection := range []string{"kept", "half"} {
+	for collection, replicas := range map[string]int{"kept": 3, "half": 1} {
+		require.NoError(t, cluster.AwaitActive(t.Context(), collection, replicas))
 		put(t, survivor, "/collections/"+collection+"/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2]}, {"id": 2, "vector": [3, 4]}, {"id": 3, "vector": [5, 6]}]}`)
 	}
-	require.NoError(t, cluster.AwaitActive(t.Context(), "kept", 3))
 
 	w := realFixture(t, cluster.Servers)
 	var lost []string
@@ -224,7 +224,7 @@ func TestARealSurvivor(t *testing.T) {
 			assert.Len(ct, now.Replicas, shards, "%+v", now)
 			assert.NoError(ct, now.ActiveOn(1), name)
 		}
-	}, 2*time.Minute, 200*time.Millisecond)
+	}, patience, 200*time.Millisecond)
 	page, err := client.Scroll(t.Context(), "kept", clusterapi.ScrollRequest{Limit: 10})
 	require.NoError(t, err)
 	assert.Len(t, page.Points, 3, "nothing of the survivor is lost")

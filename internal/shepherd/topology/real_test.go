@@ -44,6 +44,7 @@ func startReal(t *testing.T, env ...string) *realCluster {
 	}
 	c := &realCluster{Cluster: qdrantprocess.Start(t, 3, qdrantprocess.Options{Env: env}), t: t}
 	put(t, c.Servers[0].URL()+"/collections/c", `{"vectors":{"size":2,"distance":"Dot"},"shard_number":1,"replication_factor":2}`)
+	require.NoError(t, c.AwaitActive(t.Context(), "c", 2))
 	put(t, c.Servers[0].URL()+"/collections/c/points?wait=true", `{"points":[{"id":1,"vector":[1,0]}]}`)
 	return c
 }
