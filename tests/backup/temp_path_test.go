@@ -29,7 +29,7 @@ func BenchmarkTempPath(b *testing.B) {
 		b.Skip("SKIP: set SNAPSHOTS_VOLUME to a directory on another file system than TMPDIR")
 	}
 	ctx := b.Context()
-	volume, err := os.MkdirTemp(os.Getenv("SNAPSHOTS_VOLUME"), "snapshots-")
+	volume, err := os.MkdirTemp(os.Getenv("SNAPSHOTS_VOLUME"), "snapshots-") //nolint:usetesting // it must be on another file system
 	require.NoError(b, err)
 	b.Cleanup(func() { _ = os.RemoveAll(volume) })
 	require.ErrorIs(b, os.Rename(b.TempDir(), filepath.Join(volume, "probe")), syscall.EXDEV, "SNAPSHOTS_VOLUME must be on another file system")
