@@ -17,12 +17,15 @@ scripts/changelog.sh "$version" >"$out/CHANGELOG.md"
 staging=$(mktemp -d)
 trap 'rm -rf "$staging"' EXIT
 for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64; do
-  name=vector_${version}_${platform/\//_}
-  echo "compiling $name"
-  mkdir "$staging/$name"
-  cp LICENSE "$staging/$name/"
-  CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/} go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$version" -o "$staging/$name/vector" ./client/cmd/vector
-  tar --create --directory "$staging" --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner "$name" | gzip --no-name >"$out/$name.tar.gz"
+  # People run shepherd on their own machines to restore volume snapshots.
+  for command in ./client/cmd/vector ./cmd/shepherd; do
+    name=${command##*/}_${version}_${platform/\//_}
+    echo "compiling $name"
+    mkdir "$staging/$name"
+    cp LICENSE "$staging/$name/"
+    CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/} go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$version" -o "$staging/$name/" "$command"
+    tar --create --directory "$staging" --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner "$name" | gzip --no-name >"$out/$name.tar.gz"
+  done
 done
 for platform in linux/amd64 linux/arm64; do
   echo "building the image for $platform"

@@ -356,12 +356,24 @@ recovery:
   # If false, the pod waits and reports what to do. A shard whose only copy was on the lost volume always waits for a
   # person (`shepherd accept-loss`).
   replaceLostVolumes: false
+  # -- Allow `shepherd replace POD`, which drains a peer, deletes the claims of its pod, and lets the pod join again on new
+  # volumes (docs/operations/replace-node.md). Shepherd gets the permission to delete the claims of this StatefulSet.
+  # Needs `guard.enabled`: an admission policy refuses each deletion that is not safe.
+  deleteClaims: false
+  # -- Replace a peer without a person if its volume is local to a node that is lost. This happens only while all other peers
+  # work, only if each of its shards is Active on another peer, and at most twice a day. Needs `deleteClaims`. Shepherd gets
+  # the permissions to read all nodes and PersistentVolumes.
+  replaceLostNodes: false
+  # -- How long a node must have been silent or deleted until it counts as lost. Choose more than a reboot takes.
+  # @type: duration
+  lostNodeAfter: 30m
   # -- Days to keep the state of a removed peer on its volume after the pod has joined again, if there is enough space.
   # @min: 0
   setAsideDays: 7
 
 # -- A ValidatingAdmissionPolicy that refuses to scale the StatefulSet down below the highest replication factor, or
-# while replicas are missing, not Active or being transferred. Needs shepherd.
+# while replicas are missing, not Active or being transferred. With `recovery.deleteClaims`, a second policy checks each
+# claim that shepherd deletes. Needs shepherd.
 guard:
   # -- Create the policy. It is cluster-scoped, so you need permission to create admission policies to install the
   # release.
@@ -539,7 +551,7 @@ persistence:
   # -- Collections and consensus state, in the claim `qdrant-storage-<pod>`. A claim of that name that exists is used as
   # it is. Use block or local storage only: Qdrant warns of data corruption on NFS.
   data:
-    # -- Size. An upgrade cannot change it: expand the claims first (docs/operations/grow-volumes.md).
+    # -- Size. With shepherd, an upgrade that raises it grows the claims (docs/operations/grow.md).
     # @type: size
     size: 10Gi
     # -- StorageClass. null: the default of the cluster. "": no class, for volumes that were created by hand.
@@ -605,6 +617,19 @@ persistence:
     # -- Labels of the claims.
     # @type: labels
     labels: {}
+  # -- How an upgrade changes `size` and `storageClass` of the volumes above. Needs shepherd; without it, Kubernetes refuses
+  # such an upgrade.
+  growth:
+    # -- Before each upgrade and rollback, a hook job compares the claim templates of the StatefulSet with the values. If they
+    # differ, it checks that the claims can grow, and replaces the StatefulSet while its pods keep running. Shepherd then grows
+    # the claims.
+    enabled: true
+    # -- Accept what existing claims cannot do: a smaller size, another class, or a larger size in a class that cannot expand.
+    # Only new claims get it, such as those of `shepherd replace`.
+    newClaimsOnly: false
+    # -- How long a file system may take to grow after its device. After that, shepherd restarts the pod, one at a time.
+    # @type: duration
+    restartAfter: 5m
   # -- What happens to the claims. The chart refuses `whenScaled: Delete`, because it erases the data
   # of a peer that was not drained.
   retentionPolicy:
@@ -814,6 +839,47 @@ backup:
     # -- Annotations of its ServiceAccount.
     # @type: annotations
     serviceAccountAnnotations: {}
+
+# -- Sets of VolumeSnapshots of the data volumes of all peers (docs/operations/snapshots.md). They need shepherd, and a CSI
+# driver with snapshots. They are deleted with the namespace, so they do not replace `backup`.
+volumeSnapshots:
+  # -- Create the CronJob. Its Job takes a set, and then deletes the sets that have expired.
+  enabled: false
+  # -- Start no Job by the schedule.
+  suspend: false
+  # -- When a set is taken, in UTC. Fields are numbers, lists of them, `*` or `*/N`.
+  # @type: schedule
+  schedule: 0 1 * * *
+  # -- VolumeSnapshotClass. null: the default of the driver. Its `deletionPolicy` must be `Delete`, or expired snapshots
+  # remain in the storage system.
+  # @type: name|null
+  className: null
+  # -- How long a Job waits for a cluster at rest, in which all peers answer and no shard is transferred. It waits as long for
+  # the driver to cut the volumes.
+  # @type: duration
+  patience: 30m
+  # -- Recovery point objective: how old the newest set may be. After that an alert fires, and nothing is pruned. It must hold
+  # the interval of the schedule and the time until a set is ready to use. A Job that takes longer is ended.
+  # @type: duration
+  rpo: 30h
+  # -- Which sets stay. A set stays if any rule keeps it, and the newest complete one always stays.
+  retention:
+    # -- Keep all sets of this age or less.
+    # @type: duration
+    within: 30d
+    # -- Also keep so many of the newest sets.
+    # @min: 0
+    last: 0
+    # -- Also keep the last set of so many days.
+    # @min: 0
+    daily: 0
+    # -- Also keep the last set of so many weeks.
+    # @min: 0
+    weekly: 0
+    # -- Prune nothing if the newest set has lost more than this percentage of the points of an earlier one.
+    # @min: 0
+    # @max: 100
+    maxShrinkPercent: 50
 
 ##@ Network
 

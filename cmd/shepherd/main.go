@@ -26,7 +26,7 @@ func main() {
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return command.Run(ctx, version, args, command.Process{
-		Env: env, In: stdin, Out: stdout, Err: stderr, Connect: kube.Connect, Dial: command.Dial,
+		Env: env, In: stdin, Out: stdout, Err: stderr, Connect: kube.Connect, ConnectSnapshots: kube.ConnectSnapshots, Dial: command.Dial,
 		Logging: klog.SetSlogLogger, // client-go logs with klog
 	})
 }

@@ -57,6 +57,7 @@ var shepherdFaults = map[string]fault{
 	"an-old-certificate":       {happen: oldCertificate},
 	"an-unfit-certificate":     {happen: unfitCertificate},
 	"a-rotten-backup":          {happen: rottenBackup},
+	"lost-volume-snapshots":    {happen: lostVolumeSnapshots},
 	"a-proxy-without-servers":  {alerts: `{QdrantProxyCertificateExpires: {threshold: 7200}}`, happen: proxyWithoutServers},
 	"a-stop-that-must-wait":    {alerts: `{ShepherdStopHeld: {threshold: 3}}`, happen: stopMustWait},
 }
@@ -111,7 +112,7 @@ type dial = func(ctx context.Context, network, address string) (net.Conn, error)
 func (m *managed) run(t *testing.T, dial dial, env map[string]string, arguments ...string) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	process := &shepherdtest.Release{Cluster: m.Cluster, API: m.API, Env: env}
+	process := &shepherdtest.Release{Cluster: m.Cluster, API: m.API, Snapshots: m.Snapshots, Env: env}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -351,6 +352,25 @@ func rottenBackup(t *testing.T, r *release) {
 		identity.Alter(t, backups, showcase.Needle, strings.ToLower(showcase.Needle))
 		run(1, "verify")
 	}, "ShepherdBackupFailed", "ShepherdBackupUnverified", "ShepherdBackupTooOld")
+}
+
+// lostVolumeSnapshots has a set that loses one of its snapshots, so that it can be neither restored nor trusted by a prune.
+func lostVolumeSnapshots(t *testing.T, r *release) {
+	m := &managed{Release: shepherdtest.New(t, 2, qdranttest.Options{})}
+	m.TakeVolumeSnapshots(t)
+	m.Env["SHEPHERD_LIST_BACKUPS_EVERY"] = "1s"
+	dial := m.DialWithSidecars(t, http.StatusOK)
+	code, _, said := m.RunWith(t.Context(), dial, "volume-snapshots", "take")
+	require.Zero(t, code, said)
+	r.tend(t, m, m.Dial)
+	r.fires(t, func() {
+		snapshots := m.Snapshots.SnapshotV1().VolumeSnapshots(shepherdtest.Namespace)
+		list, err := snapshots.List(t.Context(), metav1.ListOptions{})
+		require.NoError(t, err)
+		require.NoError(t, snapshots.Delete(t.Context(), list.Items[0].Name, metav1.DeleteOptions{}))
+		_, _, said := m.Run(t.Context(), "volume-snapshots", "prune")
+		require.Contains(t, said, "damaged")
+	}, "ShepherdVolumeSnapshotsTooOld", "ShepherdVolumeSnapshotsFailed")
 }
 
 // unfitCertificate has an issuer that renews the certificate for another name.

@@ -87,7 +87,7 @@ func TestClaimsOutliveTheirPods(t *testing.T) {
 	assert.ErrorContains(t, err, "persistence.retentionPolicy.whenScaled: Delete can erase the only copy of data")
 }
 
-// TestGrowingVolumes follows docs/operations/grow-volumes.md: no pod is restarted, and the same claims are larger.
+// TestGrowingVolumes follows the steps by hand of docs/operations/grow.md: no pod is restarted, and the same claims are larger.
 func TestGrowingVolumes(t *testing.T) {
 	eachSetup(t, func(t *testing.T, s setup) {
 		d := s.start(t)

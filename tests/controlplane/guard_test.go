@@ -6,7 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -372,4 +374,39 @@ func (g guarded) onlyKeeperIsThere(t *testing.T) {
 	binding, err := bindings.Get(t.Context(), g.policy()+".keeper", metav1.GetOptions{})
 	require.NoError(t, err)
 	assert.NotContains(t, binding.Spec.ValidationActions, admissionv1.Deny)
+}
+
+// TestGuardChecksClaims: tend may delete only the claims whose UIDs the ConfigMap lists, also with the guard of scaling off. People may delete any.
+func TestGuardChecksClaims(t *testing.T) {
+	t.Parallel()
+	g := guarded{install(t, namespace(t), "q", scenario(t, "values-prod.yaml", guardValues, "recovery: {deleteClaims: true}"))}
+	g.awaitReady(t, 5)
+	tend, err := kubernetes.NewForConfig(account{g.deployment, g.state()}.config())
+	require.NoError(t, err)
+	claims := g.claims(t)
+	data, snapshots := claims["qdrant-storage-q-qdrant-1"], claims["qdrant-snapshots-q-qdrant-1"]
+	deletable := func(api kubernetes.Interface, want ...string) {
+		t.Helper()
+		require.NoError(t, k8s.Poll(t.Context(), timeouts.Patience, "the policy to go by what is written", func(ctx context.Context) error {
+			var got []string
+			for _, name := range slices.Sorted(maps.Keys(claims)) {
+				switch err := api.CoreV1().PersistentVolumeClaims(g.namespace).Delete(ctx, name, metav1.DeleteOptions{DryRun: dry}); {
+				case err == nil:
+					got = append(got, name)
+				case !strings.Contains(err.Error(), "shepherd may delete only the claims of a peer that is being replaced"):
+					return err
+				}
+			}
+			if !slices.Equal(got, want) {
+				return fmt.Errorf("these can be deleted: %v", got)
+			}
+			return nil
+		}))
+	}
+	deletable(tend)
+	g.write(t, map[string]string{"deletable": string(snapshots.UID + " " + data.UID)})
+	deletable(tend, snapshots.Name, data.Name)
+	g.write(t, map[string]string{"guard": "off", "deletable": data.Name})
+	deletable(tend)
+	deletable(suite, slices.Sorted(maps.Keys(claims))...)
 }

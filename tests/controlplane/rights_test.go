@@ -21,7 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -78,6 +80,7 @@ func needsOfTend(d *deployment) []need {
 		{verb: "list", resource: "persistentvolumeclaims", by: "kube.Client.Watch, of an API server that can't stream lists"},
 		{verb: "get", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.Claim"},
 		{verb: "patch", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.AnnotateClaim"},
+		{verb: "patch", resource: "persistentvolumeclaims", names: ordinals("qdrant-snapshots-" + d.fullname()), by: "kube.Client.Grow"},
 		{verb: "delete", resource: "pods", names: pods, by: "kube.Client.DeletePod"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Holder"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
@@ -92,6 +95,15 @@ func needsOfTend(d *deployment) []need {
 // needsOfTendWithAutoscaler adds what autoscaling.enabled does.
 func needsOfTendWithAutoscaler(d *deployment) []need {
 	return append(needsOfTend(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.Wish"})
+}
+
+// needsOfTendWithReplacements adds what recovery.deleteClaims and recovery.replaceLostNodes do.
+func needsOfTendWithReplacements(d *deployment) []need {
+	claims, by := append(ordinals("qdrant-storage-"+d.fullname()), ordinals("qdrant-snapshots-"+d.fullname())...), "kube.Client.LocalNode"
+	return append(needsOfTend(d),
+		need{verb: "delete", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.DeleteClaim"},
+		need{verb: "get", resource: "persistentvolumes", everywhere: true, by: by},
+		need{verb: "get", resource: "nodes", everywhere: true, by: by}, need{verb: "list", resource: "nodes", everywhere: true, by: by})
 }
 
 // needsOfTendWithZones adds what rebalance.readNodeZones does.
@@ -207,6 +219,41 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 		}
 		return nil
 	},
+	"kube.Client.Grow": func(ctx context.Context, c caller) error {
+		volumes, err := c.Volumes(ctx)
+		if err != nil {
+			return err
+		}
+		return c.Grow(ctx, volumes[0], 2*volumes[0].Requested) // the snapshots volume of pod 0
+	},
+	"kube.Client.DeleteClaim": func(ctx context.Context, c caller) error {
+		if err := c.DeleteClaim(ctx, shepherdkube.Volume{Claim: c.Names().Claim(0), UID: "of another claim"}); err == nil {
+			return errors.New("a claim that came in its place is not spared")
+		}
+		return nil
+	},
+	"kube.Client.LocalNode": func(ctx context.Context, c caller) error {
+		host := corev1.NodeSelectorRequirement{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{"deleted"}}
+		volume, err := suite.CoreV1().PersistentVolumes().Create(ctx, &corev1.PersistentVolume{
+			ObjectMeta: metav1.ObjectMeta{GenerateName: "local-"},
+			Spec: corev1.PersistentVolumeSpec{
+				StorageClassName: "local", AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+				Capacity:               corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
+				PersistentVolumeSource: corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: "/disk"}},
+				NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{
+					NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{host}}},
+				}},
+			},
+		}, metav1.CreateOptions{})
+		if err != nil {
+			return err
+		}
+		node, err := c.ReadLocalVolumes().LocalNode(ctx, shepherdkube.Volume{Bound: volume.Name})
+		if err == nil && !node.Gone {
+			err = fmt.Errorf("its node is not gone: %+v", node)
+		}
+		return err
+	},
 	"kube.Client.Scale": func(ctx context.Context, c caller) error {
 		set, err := c.StatefulSet(ctx)
 		if err != nil {
@@ -294,8 +341,12 @@ func TestRights(t *testing.T) {
 		"values_dev":  {scenario(t, "values-dev.yaml"), 1, nothing, nil},
 		// Its pods have the role of values-prod's.
 		"values_dev_with_node_zones": {scenario(t, "values-dev.yaml", shepherdWithZones), 1, nil, needsOfTendWithZones},
-		"values_dev_with_authority":  {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, issuer: shepherd}}`), 1, nil, needsOfTendWithAuthority},
-		"values_dev_with_issuer":     {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, existingSecret: certificate}}`), 1, nil, needsOfTendWithIssuer},
+		"values_dev_with_replacements": {
+			scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, guard: {enabled: true}, terminationGracePeriodSeconds: 3600, recovery: {deleteClaims: true, replaceLostNodes: true}}`),
+			1, nil, needsOfTendWithReplacements,
+		},
+		"values_dev_with_authority": {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, issuer: shepherd}}`), 1, nil, needsOfTendWithAuthority},
+		"values_dev_with_issuer":    {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, existingSecret: certificate}}`), 1, nil, needsOfTendWithIssuer},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

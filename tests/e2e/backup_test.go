@@ -3,15 +3,10 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -105,7 +100,7 @@ func TestBackups(t *testing.T) {
 			if factor != 2 {
 				flags += fmt.Sprint(" --replication-factor ", factor)
 			}
-			blocks := runbook(t)
+			blocks := runbook(t, "restore.md")
 			script := strings.ReplaceAll(blocks[0]+strings.Join(blocks[2:5], ""), "job restore", "job restore"+flags)
 			require.Contains(t, target.shell(t, filepath.Dir(identity.File), "PREFIX="+prefix+"\n"+script), "restored 6 collections")
 
@@ -134,31 +129,4 @@ func (d *deployment) createStoreSecret(t *testing.T, user, identity string) {
 	secret.StringData["identity"] = identity
 	_, err := d.cluster.CoreV1().Secrets(d.namespace).Create(t.Context(), secret, metav1.CreateOptions{})
 	require.NoError(t, err)
-}
-
-// runbook returns the blocks of commands of the page on restores. The second one defines the function job.
-func runbook(t *testing.T) (blocks []string) {
-	t.Helper()
-	page, err := os.ReadFile("../../docs/operations/restore.md")
-	require.NoError(t, err)
-	for _, block := range regexp.MustCompile("(?s)```bash\n(.*?)```").FindAllSubmatch(page, -1) {
-		blocks = append(blocks, string(block[1]))
-	}
-	return blocks
-}
-
-// shell runs a script in a directory as the runbook expects it: in the namespace, with the function job, and with a key of the store.
-func (d *deployment) shell(t *testing.T, directory, script string) string {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
-	defer cancel()
-	command := exec.CommandContext(ctx, "bash", "-ec", `kubectl() { command kubectl --namespace `+d.namespace+` "$@"; }`+"\n"+runbook(t)[1]+script)
-	command.Dir, command.Env, command.WaitDelay = directory, append(os.Environ(), "KUBECONFIG="+d.cluster.Kubeconfig), time.Second
-	for name, value := range objectstore.Keys("restore") {
-		command.Env = append(command.Env, name+"="+value)
-	}
-	output, err := command.CombinedOutput()
-	t.Logf("%s\n%s", script, output)
-	require.NoError(t, err)
-	return string(output)
 }

@@ -21,6 +21,10 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
+// toleratedWithoutNode is how many requests may fail when a node loses its power. Kubernetes sends requests to the lost pod
+// for 50 seconds, and the server needs 13 seconds for each shard to give up the lost replica. The ledger tries for 30 seconds.
+const toleratedWithoutNode = 10
+
 // TestDisruptions: Given three peers with two copies of each shard, and writers and readers that never pause; When pods and nodes go
 // in each of the ways in which they do; Then no acknowledged write is lost, and no request fails once it is tried again.
 func TestDisruptions(t *testing.T) {
@@ -75,9 +79,7 @@ func TestDisruptions(t *testing.T) {
 			t.Skip("SKIP: nodes can be stopped only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}
 		x := d.beginLedger(t, 2)
-		// Kubernetes sends requests to the lost pod for 50 seconds, and the server needs 13 seconds for each shard to give
-		// up the lost replica. The ledger tries for 30 seconds.
-		x.tolerated = 10
+		x.tolerated = toleratedWithoutNode
 		node := d.Pods(t)[1].Spec.NodeName
 		step(t, "power off "+node, func() { require.NoError(t, c.StopNode(t.Context(), node)) })
 		t.Cleanup(func() { _ = c.StartNode(context.WithoutCancel(t.Context()), node) })

@@ -8,7 +8,8 @@
 //
 // It needs Docker, kind's node image, Qdrant's image and helm. Where one is missing every test is skipped, with the command
 // that helps. FULL=1 searches among more vectors; KEEP=1 leaves the cluster; ARTIFACTS=directory
-// is where failed tests leave their evidence; E2E_TIMEOUT_SCALE=2 doubles every timeout; E2E_LOSE_WRITE=1 takes an acknowledged write
+// is where failed tests leave their evidence; E2E_INSTALL_CSI=command installs a storage driver with snapshots, for the tests that need one;
+// E2E_TIMEOUT_SCALE=2 doubles every timeout; E2E_LOSE_WRITE=1 takes an acknowledged write
 // away before each verdict, to see that every suite then fails.
 package e2e
 

@@ -105,6 +105,39 @@ suites:
       - "q-qdrant-restore: update configmaps"
       - "q-qdrant-restore: update coordination.k8s.io/leases"
       - "q-qdrant-restore: get persistentvolumeclaims"
+  - name: volumes
+    subject: volume snapshots and their restores, growth, and volumes whose claims are lost
+    tests: [TestVolumes]
+    uses:
+      - "q-qdrant-growth: create apps/statefulsets"
+      - "q-qdrant-growth: delete apps/statefulsets"
+      - "q-qdrant-growth: get apps/statefulsets"
+      - "q-qdrant-growth: get namespaces"
+      - "q-qdrant-growth: list persistentvolumeclaims"
+      - "q-qdrant-growth: list pods"
+      - "q-qdrant-growth: list resourcequotas"
+      - "q-qdrant-growth: patch apps/statefulsets"
+      - "q-qdrant-growth: patch persistentvolumeclaims"
+      - "q-qdrant-volumes: create events"
+      - "q-qdrant-volumes: create snapshot.storage.k8s.io/volumesnapshots"
+      - "q-qdrant-volumes: delete snapshot.storage.k8s.io/volumesnapshots"
+      - "q-qdrant-volumes: get apps/statefulsets"
+      - "q-qdrant-volumes: get configmaps"
+      - "q-qdrant-volumes: get coordination.k8s.io/leases"
+      - "q-qdrant-volumes: get namespaces"
+      - "q-qdrant-volumes: get persistentvolumeclaims"
+      - "q-qdrant-volumes: list snapshot.storage.k8s.io/volumesnapshots"
+      - "q-qdrant-volumes: patch snapshot.storage.k8s.io/volumesnapshots"
+      - "q-qdrant-volumes: update configmaps"
+      - "q-qdrant-volumes: update coordination.k8s.io/leases"
+      - "q-shepherd: list persistentvolumeclaims"
+      - "q-shepherd: list snapshot.storage.k8s.io/volumesnapshots"
+  - name: replacements
+    subject: peers that move to new volumes, and nodes that are lost with theirs
+    tests: [TestReplace, TestLostNodes]
+    uses:
+      - "q-shepherd: delete persistentvolumeclaims"
+      - "q-shepherd: get persistentvolumes"
   - name: comparison
     subject: what a restart costs, beside the official chart
     onRequest: true
@@ -117,5 +150,5 @@ suites:
     uses: []
 rarely:
   "q-shepherd: list pods": informers list where the API server can't stream what is there
-  "q-shepherd: list persistentvolumeclaims": as pods
+  "q-shepherd: list nodes": the node of a local volume is looked for by its label only if no node has its name
   "q-shepherd: patch events": an Event that was recorded before is counted up

@@ -105,12 +105,13 @@ func TestNotesNameValuesThatExist(t *testing.T) {
 			assert.True(t, paths[match[1]], "%s is no value", match[1])
 		}
 	}
-	assert.Equal(t, 13, lines, "protections that are off, in:\n%s", off)
+	assert.Equal(t, 14, lines, "protections that are off, in:\n%s", off)
 }
 
 func TestNotesSayNothingWhenNothingIsOff(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, `tls: {mode: strict, existingSecret: s}
+volumeSnapshots: {enabled: true}
 backup: {enabled: true, store: {bucket: b}, encryption: {enabled: false}, verify: {enabled: true, namespace: drill}}`, chart.Scenario("values-prod.yaml"))
 	require.NotEmpty(t, o.Notes)
 	assert.NotContains(t, o.Notes, "Protections that are off")

@@ -51,7 +51,7 @@ func eachPod(t *testing.T, o chart.Objects, run func(t *testing.T, meta *metav1.
 		}
 	}
 	slices.Sort(kinds)
-	assert.Equal(t, []string{"Deployment", "Job", "Pod", "StatefulSet"}, kinds)
+	assert.Equal(t, []string{"Deployment", "Job", "Job", "Job", "Pod", "StatefulSet"}, kinds)
 }
 
 // What a cluster asks of pods, it asks of all: a mesh by annotations, a scheduler by priorities, a registry by a Secret.

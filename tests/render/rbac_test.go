@@ -34,18 +34,21 @@ func rights(t *testing.T, rules []rbacv1.PolicyRule) []string {
 	return all
 }
 
-// names shortens a row of ordinals.
+// names shortens each row of ordinals.
 func names(all []string) string {
-	if len(all) < 2 {
-		return strings.Join(all, "")
-	}
-	prefix := strings.TrimSuffix(all[0], "0")
-	for i, name := range all {
-		if name != fmt.Sprintf("%s%d", prefix, i) {
-			return strings.Join(all, ",")
+	var rows []string
+	for len(all) > 0 {
+		prefix, n := strings.TrimSuffix(all[0], "0"), 1
+		for n < len(all) && all[n] == fmt.Sprint(prefix, n) {
+			n++
 		}
+		row := all[0]
+		if n > 1 {
+			row += fmt.Sprint("..", n-1)
+		}
+		rows, all = append(rows, row), all[n:]
 	}
-	return fmt.Sprintf("%s0..%d", prefix, len(all)-1)
+	return strings.Join(rows, ",")
 }
 
 // Each right stands here by itself, so that a new one is seen by whoever reviews it.
@@ -79,6 +82,7 @@ func TestRoles(t *testing.T) {
 				"list pods",
 				"patch events",
 				"patch persistentvolumeclaims qdrant-storage-q-qdrant-0..99",
+				"patch persistentvolumeclaims qdrant-storage-q-qdrant-0..99,qdrant-snapshots-q-qdrant-0..99",
 				"update configmaps q-shepherd",
 				"update leases.coordination.k8s.io q-shepherd",
 				"update statefulsets/scale.apps q-qdrant",

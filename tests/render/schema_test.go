@@ -229,7 +229,7 @@ func TestTemplatesReadDeclaredValues(t *testing.T) {
 }
 
 // withoutShepherd turns off shepherd, and what needs it.
-const withoutShepherd = `backup: {enabled: false}, shepherd: {enabled: false}, guard: {enabled: false}, recovery: {replaceLostVolumes: false}`
+const withoutShepherd = `backup: {enabled: false}, shepherd: {enabled: false}, guard: {enabled: false}, volumeSnapshots: {enabled: false}, recovery: {replaceLostVolumes: false, deleteClaims: false, replaceLostNodes: false}`
 
 // changed has another value for keys where the type alone does not give one.
 var changed = map[string]string{
@@ -331,7 +331,10 @@ var changed = map[string]string{
 	"shepherd.resources.limits":                `shepherd: {resources: {limits: {cpu: "7"}}}`,
 	"shepherd.tend.resources.requests":         `shepherd: {tend: {resources: {requests: {cpu: 1m}}}}`,
 	"shepherd.tend.resources.limits":           `shepherd: {tend: {resources: {limits: {cpu: "7"}}}}`,
-	"guard.enabled":                            `guard: {enabled: false}`,
+	"guard.enabled":                            `{guard: {enabled: false}, recovery: {deleteClaims: false, replaceLostNodes: false}}`,
+	"recovery.deleteClaims":                    `recovery: {deleteClaims: false, replaceLostNodes: false}`,
+	"recovery.lostNodeAfter":                   `recovery: {lostNodeAfter: 1h}`,
+	"volumeSnapshots.schedule":                 `volumeSnapshots: {schedule: 0 5 * * *}`,
 	"auth.generate":                            `auth: {existingSecret: null, generate: true}`,
 	"networkPolicy.apiServer":                  `networkPolicy: {apiServer: []}`,
 	"global":                                   `-`, // for parent charts

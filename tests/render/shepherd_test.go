@@ -85,8 +85,10 @@ func TestShepherdObjects(t *testing.T) {
 		}
 	}
 	assert.Equal(t, []string{
-		"ConfigMap/q-shepherd", "Deployment/q-shepherd", "Lease/q-qdrant-stop", "Lease/q-shepherd", "NetworkPolicy/q-shepherd",
-		"Role/q-qdrant-pod", "Role/q-shepherd", "RoleBinding/q-qdrant-pod", "RoleBinding/q-shepherd", "Service/q-shepherd", "ServiceAccount/q-shepherd",
+		"ConfigMap/q-shepherd", "Deployment/q-shepherd", "Job/q-qdrant-rollback", "Job/q-qdrant-upgrade", "Lease/q-qdrant-stop", "Lease/q-shepherd",
+		"NetworkPolicy/q-qdrant-growth", "NetworkPolicy/q-shepherd", "Role/q-qdrant-growth", "Role/q-qdrant-pod", "Role/q-shepherd",
+		"RoleBinding/q-qdrant-growth", "RoleBinding/q-qdrant-pod", "RoleBinding/q-shepherd", "Service/q-shepherd", "ServiceAccount/q-qdrant-growth",
+		"ServiceAccount/q-shepherd",
 	}, added, "nothing of it is cluster-scoped unless it is asked for")
 }
 

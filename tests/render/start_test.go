@@ -280,6 +280,30 @@ func TestStart(t *testing.T) {
 	})
 }
 
+// A server on a copy of another release's volume would take the place of a peer there.
+func TestStartRefusesTheVolumeOfAnotherRelease(t *testing.T) {
+	t.Parallel()
+	for address, own := range map[string]bool{
+		uri("q-qdrant-1"):                          true,
+		"http://q-qdrant-1.q-qdrant-headless:6335": true,
+		"http://10.0.0.7:6335":                     true,
+		strings.Replace(uri("q-qdrant-1"), "qdrant-test", "qdrant-test-2", 1): false,
+		strings.ReplaceAll(uri("q-qdrant-1"), "q-qdrant", "p-qdrant"):         false,
+		// A copy from the middle of an adoption.
+		`http://q-qdrant-1.q-qdrant-headless:6335/","8":"http://q-qdrant-2.q-qdrant-headless.other.svc:6335`: false,
+	} {
+		state := strings.TrimSuffix(joined, "}") + `,"peer_address_by_id":{"7":"` + address + `/"}}`
+		p := newPeer(t, "q-qdrant-1", "").state(t, state).start(t)
+		if own {
+			assert.NotEmpty(t, p.arguments(t), address)
+			continue
+		}
+		assert.Error(t, <-p.done, address)
+		assert.Contains(t, p.stderr.String(), "the volume belongs to a peer of another release", address)
+		assert.NoFileExists(t, filepath.Join(p.dir, "started"), address)
+	}
+}
+
 // A server with an empty key would be open to everyone: 1.19 takes it for none.
 func TestStartRefusesAnEmptyKey(t *testing.T) {
 	t.Parallel()

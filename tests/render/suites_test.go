@@ -25,6 +25,9 @@ backup: {enabled: true, suspend: true, store: {bucket: backups}}
 tls: {mode: strict, issuer: shepherd}
 rebalance: {readNodeZones: true}
 autoscaling: {enabled: true}
+guard: {enabled: true}
+recovery: {deleteClaims: true, replaceLostNodes: true}
+volumeSnapshots: {enabled: true}
 `)
 	granted := map[string]bool{}
 	rules := map[string][]rbacv1.PolicyRule{}

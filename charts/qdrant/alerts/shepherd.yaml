@@ -399,3 +399,32 @@ groups:
           runbook: >-
             Time a restore into a real cluster. Make it faster, or raise backup.rto.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdRestoreTooSlow.md
+
+      - alert: ShepherdVolumeSnapshotsTooOld
+        expr: |-
+          time() - max by (namespace, job) (shepherd_volume_snapshot_newest_timestamp_seconds{job="shepherd"})
+            > max by (namespace, job) (shepherd_volume_snapshot_objective_seconds{job="shepherd"})
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: There is no recent set of volume snapshots
+          description: >-
+            The newest set that can be restored is older than volumeSnapshots.rpo, or there is none.
+          runbook: >-
+            /shepherd volume-snapshots lists the sets. Look at the CronJob and at the log of its last Job, then take a set by hand.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdVolumeSnapshotsTooOld.md
+
+      - alert: ShepherdVolumeSnapshotsFailed
+        expr: |-
+          max by (namespace, job, operation) (shepherd_volume_snapshot_failed{job="shepherd"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The last {{ $labels.operation }} of the volume snapshots has failed
+          description: >-
+            A set could not be taken, expired sets were not deleted, or shepherd cannot list the VolumeSnapshots.
+          runbook: >-
+            /shepherd status and the Events of the StatefulSet have the error, which names the cure.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdVolumeSnapshotsFailed.md

@@ -88,13 +88,7 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
     "MAX_RATE" $b.maxRate
     "WINDOW" $b.window
     "RESUME_WITHIN" (include "qdrant.seconds" $b.resumeWithin))
-  "prune" (dict
-    "RPO" $rpo
-    "KEEP_WITHIN" (include "qdrant.seconds" $b.retention.within)
-    "KEEP_LAST" (int $b.retention.last)
-    "KEEP_DAILY" (int $b.retention.daily)
-    "KEEP_WEEKLY" (int $b.retention.weekly)
-    "MAX_SHRINK" (int $b.retention.maxShrinkPercent))
+  "prune" (include "qdrant.backup.retention" $b | fromYaml)
   "restore" (dict
     "IDENTITY_FILE" $identity
     "PARALLEL" (int $b.parallel)
@@ -105,6 +99,45 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
     "URL" "http://127.0.0.1:6333") -}}
 {{ include "qdrant.backup.storeEnv" .root }}
 {{ include "qdrant.backup.variables" (get $all .command) }}
+{{- end }}
+
+{{/* The variables of a prune. Usage: {{ include "qdrant.backup.retention" .Values.volumeSnapshots | fromYaml }} */}}
+{{- define "qdrant.backup.retention" -}}
+RPO: {{ include "qdrant.seconds" .rpo | quote }}
+{{- with .retention }}
+KEEP_WITHIN: {{ include "qdrant.seconds" .within | quote }}
+KEEP_LAST: {{ int .last | quote }}
+KEEP_DAILY: {{ int .daily | quote }}
+KEEP_WEEKLY: {{ int .weekly | quote }}
+MAX_SHRINK: {{ int .maxShrinkPercent | quote }}
+{{- end }}
+{{- end }}
+
+{{/*
+The permissions of a Job that reports: its Lease and its ConfigMap, and Events about the StatefulSet.
+Usage: {{ include "qdrant.backup.rules" (dict "root" $ "name" "q-qdrant-backup") }}
+*/}}
+{{- define "qdrant.backup.rules" -}}
+{{- if or (not .root) (not .name) }}{{ fail "qdrant.backup.rules: needs root and name" }}{{ end -}}
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [{{ .name | quote }}]
+  verbs: [get, update]
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [{{ .name | quote }}]
+  verbs: [get, update]
+- apiGroups: [apps]
+  resources: [statefulsets]
+  resourceNames: [{{ include "qdrant.fullname" .root | quote }}]
+  verbs: [get]
+# Of a Role, this is its own namespace alone.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create]
 {{- end }}
 
 {{/* Egress to the store. */}}

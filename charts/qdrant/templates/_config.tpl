@@ -213,6 +213,14 @@ ask() {
 }
 # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
 joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+# A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+# The official chart writes addresses without a namespace.
+knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+if joined && grep -q '://[a-z]' storage/raft_state.json &&
+  ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+  say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+  exit 1
+fi
 
 # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
 # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.

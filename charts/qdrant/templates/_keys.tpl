@@ -8,16 +8,6 @@ job has succeeded.
 {{- if or .Values.auth.generate (include "qdrant.tls.own" .) }}true{{ end }}
 {{- end }}
 
-{{/* What the containers of the job have in common. */}}
-{{- define "qdrant.keys.container" -}}
-resources:
-  {{- include "qdrant.resources" .Values.shepherd.resources | nindent 2 }}
-securityContext:
-  {{- toYaml .Values.securityContext | nindent 2 }}
-volumeMounts:
-  {{- include "qdrant.shepherd.tokenMount" . | nindent 2 }}
-{{- end }}
-
 {{/* Annotations of a hook. Usage: {{ include "qdrant.keys.hook" -10 }} */}}
 {{- define "qdrant.keys.hook" -}}
 helm.sh/hook: pre-install,pre-upgrade

@@ -225,6 +225,10 @@ the full name makes it unique.
 {{ include "qdrant.guard.name" . }}.keeper
 {{- end }}
 
+{{- define "qdrant.guard.claims.name" -}}
+{{ include "qdrant.guard.name" . }}.claims
+{{- end }}
+
 {{/* The image of shepherd. */}}
 {{- define "qdrant.shepherd.image" -}}
 {{- include "qdrant.imageReference" (dict "root" . "image" .Values.shepherd.image "tag" (replace "+" "_" .Chart.Version)) }}

@@ -290,6 +290,16 @@ failureThreshold: {{ int .probe.failureThreshold }}
 {{- end }}
 {{- end }}
 
+{{/* The volumes that have claims, as a list. Each has the name of its claim template, and its values as volume. */}}
+{{- define "qdrant.volumes" -}}
+{{- $volumes := list (dict "name" "qdrant-storage" "volume" .Values.persistence.data) -}}
+{{- range $key := list "snapshots" "audit" -}}
+{{- $volume := get $.Values.persistence $key -}}
+{{- if $volume.enabled -}}{{- $volumes = append $volumes (dict "name" (printf "qdrant-%s" $key) "volume" $volume) -}}{{- end -}}
+{{- end -}}
+{{- toJson $volumes -}}
+{{- end }}
+
 {{/*
 A claim template. It includes apiVersion and kind, which the API server would add, so that GitOps tools see no
 difference.

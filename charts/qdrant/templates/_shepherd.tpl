@@ -49,6 +49,13 @@ Usage: {{ include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" "qdrant
 {{- end }}
 {{- end }}
 
+{{/* The names of all claims of the pods. */}}
+{{- define "qdrant.shepherd.claimNames" -}}
+{{- range include "qdrant.volumes" . | fromJsonArray }}
+{{- include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" (printf "%s-" .name)) }}
+{{- end }}
+{{- end }}
+
 {{/* The environment of every shepherd container. */}}
 {{- define "qdrant.shepherd.env" -}}
 - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -244,4 +251,30 @@ containers mount the volume, so every user in them may read it; with another mod
   to:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- end }}
+
+{{/*
+The spec of the network policy of a Job that calls the API server. It ends with the list of egress rules.
+Usage: {{ include "qdrant.helper.policy" (dict "root" $ "labels" "qdrant.keys.labels") }}
+*/}}
+{{- define "qdrant.helper.policy" -}}
+{{- if or (not .root) (not .labels) }}{{ fail "qdrant.helper.policy: needs root and labels" }}{{ end -}}
+podSelector:
+  matchLabels:
+    {{- include .labels .root | nindent 4 }}
+# Nothing connects to it.
+policyTypes: [Ingress, Egress]
+egress:
+  {{- include "qdrant.dnsEgress" .root | nindent 2 }}
+  {{- include "qdrant.shepherd.apiServerEgress" .root | nindent 2 }}
+{{- end }}
+
+{{/* What the containers of the hook jobs have in common. */}}
+{{- define "qdrant.hook.container" -}}
+resources:
+  {{- include "qdrant.resources" .Values.shepherd.resources | nindent 2 }}
+securityContext:
+  {{- toYaml .Values.securityContext | nindent 2 }}
+volumeMounts:
+  {{- include "qdrant.shepherd.tokenMount" . | nindent 2 }}
 {{- end }}

@@ -208,6 +208,19 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "persistence.retentionPolicy.whenScaled: Delete can erase the only copy of data on a peer that leaves; set it to Retain, and delete claims by hand after their peer is gone" -}}
 {{- end -}}
 
+{{- if and $v.recovery.deleteClaims (not $v.guard.enabled) -}}
+{{- $wrong = append $wrong "recovery.deleteClaims: the guard checks each claim that shepherd deletes; set guard.enabled=true" -}}
+{{- end -}}
+{{- if and $v.recovery.replaceLostNodes (not $v.recovery.deleteClaims) -}}
+{{- $wrong = append $wrong "recovery.replaceLostNodes: a pod leaves a lost node only without its claims; set recovery.deleteClaims=true" -}}
+{{- end -}}
+{{- if and $v.recovery.replaceLostNodes (lt (include "qdrant.seconds" $v.recovery.lostNodeAfter | int64) 30) -}}
+{{- $wrong = append $wrong "recovery.lostNodeAfter: a node that misses a few reports would lose its volumes; set it to 30s or more" -}}
+{{- end -}}
+{{- if and $v.volumeSnapshots.enabled (not $v.shepherd.enabled) -}}
+{{- $wrong = append $wrong "volumeSnapshots.enabled: shepherd takes and restores the volume snapshots; set shepherd.enabled=true" -}}
+{{- end -}}
+
 {{- if $v.backup.enabled -}}
 {{- $part := include "qdrant.amount" $v.backup.partSize | float64 -}}
 {{- $port := include "qdrant.backup.port" . | int -}}

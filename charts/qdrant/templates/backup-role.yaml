@@ -5,23 +5,5 @@ kind: Role
 metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.backup.name" .)) | nindent 2 }}
 rules:
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
-    verbs: [get, update]
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
-    verbs: [get, update]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames: [{{ include "qdrant.fullname" . | quote }}]
-    verbs: [get]
-  # Of a Role, this is its own namespace alone.
-  - apiGroups: [""]
-    resources: [namespaces]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
+  {{- include "qdrant.backup.rules" (dict "root" . "name" (include "qdrant.backup.name" .)) | nindent 2 }}
 {{- end }}

@@ -25,7 +25,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: {{ include "qdrant.fullname" . | quote }}}
             {{- include "qdrant.tls.env" . | nindent 12 }}
-          {{- include "qdrant.keys.container" . | nindent 10 }}
+          {{- include "qdrant.hook.container" . | nindent 10 }}
         {{- end }}
         {{- if .Values.auth.generate }}
         - name: keys
@@ -36,7 +36,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_SECRET, value: {{ include "qdrant.keys.name" . | quote }}}
             - {name: SHEPHERD_SECRET_KEYS, value: {{ printf "%s,%s" .Values.auth.keys.apiKey .Values.auth.keys.readOnlyApiKey | quote }}}
-          {{- include "qdrant.keys.container" . | nindent 10 }}
+          {{- include "qdrant.hook.container" . | nindent 10 }}
         {{- end }}
       volumes:
         {{- include "qdrant.shepherd.volumes" . | nindent 8 }}

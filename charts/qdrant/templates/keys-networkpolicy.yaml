@@ -5,12 +5,5 @@ kind: NetworkPolicy
 metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.keys.name" .) "annotations" (include "qdrant.keys.hook" -10 | fromYaml)) | nindent 2 }}
 spec:
-  podSelector:
-    matchLabels:
-      {{- include "qdrant.keys.labels" . | nindent 6 }}
-  # Nothing connects to it.
-  policyTypes: [Ingress, Egress]
-  egress:
-    {{- include "qdrant.dnsEgress" . | nindent 4 }}
-    {{- include "qdrant.shepherd.apiServerEgress" . | nindent 4 }}
+  {{- include "qdrant.helper.policy" (dict "root" . "labels" "qdrant.keys.labels") | nindent 2 }}
 {{- end }}

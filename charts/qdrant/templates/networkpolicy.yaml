@@ -45,6 +45,16 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
     {{- end }}
+    {{- if $.Values.volumeSnapshots.enabled }}
+    # The Job for volume snapshots reads the cluster, and has the sidecars sync their volumes.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "qdrant.volumeSnapshots.labels" $ | nindent 14 }}
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6337, protocol: TCP}
+    {{- end }}
     {{- if $.Values.cluster.enabled }}
     # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
     - from:

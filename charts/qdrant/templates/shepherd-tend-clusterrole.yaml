@@ -1,4 +1,4 @@
-{{- if and .Values.shepherd.enabled .Values.rebalance.readNodeZones }}
+{{- if and .Values.shepherd.enabled (or .Values.rebalance.readNodeZones .Values.recovery.replaceLostNodes) }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7,4 +7,13 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get]
+  {{- if .Values.recovery.replaceLostNodes }}
+  # To find the node of a local volume.
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list]
+  {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if and .Values.shepherd.enabled .Values.rebalance.readNodeZones }}
+{{- if and .Values.shepherd.enabled (or .Values.rebalance.readNodeZones .Values.recovery.replaceLostNodes) }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -64,7 +64,23 @@ spec:
             {{- if .Values.backup.enabled }}
             {{- include "qdrant.backup.env" (dict "root" . "command" "tend") | nindent 12 }}
             {{- end }}
-            - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: {{ .Values.recovery.replaceLostVolumes | quote }}}
+            {{- if .Values.volumeSnapshots.enabled }}
+            - {name: SHEPHERD_VOLUME_SNAPSHOT_OBJECT, value: {{ include "qdrant.volumeSnapshots.name" . | quote }}}
+            - {name: SHEPHERD_VOLUME_SNAPSHOT_RPO, value: {{ include "qdrant.seconds" .Values.volumeSnapshots.rpo }}s}
+            {{- end }}
+            {{- if .Values.persistence.growth.enabled }}
+            - {name: SHEPHERD_GROW, value: "true"}
+            - {name: SHEPHERD_RESIZE_RESTART_AFTER, value: {{ include "qdrant.seconds" .Values.persistence.growth.restartAfter }}s}
+            {{- end }}
+            {{- with .Values.recovery }}
+            - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: {{ .replaceLostVolumes | quote }}}
+            {{- if .deleteClaims }}
+            - {name: SHEPHERD_DELETE_CLAIMS, value: "true"}
+            {{- end }}
+            {{- if .replaceLostNodes }}
+            - {name: SHEPHERD_LOST_NODE_AFTER, value: {{ include "qdrant.seconds" .lostNodeAfter }}s}
+            {{- end }}
+            {{- end }}
           ports:
             - {name: shepherd, containerPort: 6338, protocol: TCP}
           livenessProbe:

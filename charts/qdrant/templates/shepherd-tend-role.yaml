@@ -36,6 +36,22 @@ rules:
     resourceNames:
       {{- include "qdrant.shepherd.ordinalNames" (dict "root" . "prefix" "qdrant-storage-") | nindent 6 }}
     verbs: [get, patch]
+  {{- if .Values.persistence.growth.enabled }}
+  # To grow the claims.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- include "qdrant.shepherd.claimNames" . | nindent 6 }}
+    verbs: [patch]
+  {{- end }}
+  {{- if .Values.recovery.deleteClaims }}
+  # To replace a peer. The guard checks each deletion.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      {{- include "qdrant.shepherd.claimNames" . | nindent 6 }}
+    verbs: [delete]
+  {{- end }}
   # Of a Role, this is its own namespace alone.
   - apiGroups: [""]
     resources: [namespaces]
@@ -60,6 +76,16 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
+    verbs: [get]
+  {{- end }}
+  {{- if .Values.volumeSnapshots.enabled }}
+  # The sets of volume snapshots, and the reports of their Job.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "qdrant.volumeSnapshots.name" . | quote }}]
     verbs: [get]
   {{- end }}
   {{- if eq .Values.tls.mode "strict" }}

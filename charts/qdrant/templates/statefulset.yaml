@@ -43,10 +43,6 @@ spec:
       {{- include "qdrant.pod" . | nindent 6 }}
   # The same names as in the official chart, so that its claims can be used.
   volumeClaimTemplates:
-    {{- include "qdrant.claimTemplate" (dict "root" . "name" "qdrant-storage" "volume" .Values.persistence.data) | nindent 4 }}
-    {{- if .Values.persistence.snapshots.enabled }}
-    {{- include "qdrant.claimTemplate" (dict "root" . "name" "qdrant-snapshots" "volume" .Values.persistence.snapshots) | nindent 4 }}
-    {{- end }}
-    {{- if .Values.persistence.audit.enabled }}
-    {{- include "qdrant.claimTemplate" (dict "root" . "name" "qdrant-audit" "volume" .Values.persistence.audit) | nindent 4 }}
+    {{- range include "qdrant.volumes" . | fromJsonArray }}
+    {{- include "qdrant.claimTemplate" (dict "root" $ "name" .name "volume" .volume) | nindent 4 }}
     {{- end }}

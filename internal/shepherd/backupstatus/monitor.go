@@ -2,40 +2,26 @@ package backupstatus
 
 import (
 	"context"
-	"log/slog"
-	"sync"
-	"sync/atomic"
+	"fmt"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 )
 
 // Monitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
 type Monitor struct {
-	List    func(context.Context) (catalog.Backups, error)
-	Reports func(context.Context) (map[string]string, error)
-	// Interval is the time between two listings. The end of a Job causes one too.
-	Interval time.Duration
+	Jobs
+	List func(context.Context) (catalog.Backups, error)
 	// Objectives are what the alerts compare with. A zero one is not exported, so its alert never fires.
 	RPO, RTO, VerifyWithin time.Duration
-	Log                    *slog.Logger
-
-	busy atomic.Bool
 }
 
-// Busy reports whether a backup or a restore runs. Shards should not move without need then.
-func (m *Monitor) Busy() bool { return m.busy.Load() }
-
-// metrics are vectors, also without labels: they have no sample until their value is known.
 type metrics struct{ objective, failed, progress, count, newest, verified, points, bytes, restore *prometheus.GaugeVec }
 
 func newMetrics(registerer prometheus.Registerer) metrics {
-	gauge := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
-	}
+	gauge := Gauges(registerer)
 	return metrics{
 		objective: gauge("shepherd_backup_objective_seconds", "The objectives of the values: rpo, rto, verify.", "objective"),
 		failed:    gauge("shepherd_backup_failed", "1 if the last backup, restore, prune, verify or list has failed.", "operation"),
@@ -49,39 +35,25 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 	}
 }
 
-func one(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
-}
-
 // Run monitors until the context ends.
 func (m *Monitor) Run(ctx context.Context, registerer prometheus.Registerer) error {
-	gauges, ended := newMetrics(registerer), make(chan struct{}, 1)
+	gauges := newMetrics(registerer)
 	for name, objective := range map[string]time.Duration{"rpo": m.RPO, "rto": m.RTO, "verify": m.VerifyWithin} {
 		if objective > 0 {
 			gauges.objective.WithLabelValues(name).Set(objective.Seconds())
 		}
 	}
-	var following sync.WaitGroup
-	defer following.Wait()
-	following.Go(func() { m.followJobs(ctx, gauges, ended) })
-	for {
-		list, err := m.List(ctx)
-		gauges.failed.WithLabelValues("list").Set(one(err != nil))
-		if err == nil {
+	return m.Follow(ctx, Following{
+		Operations: []string{Backup, Restore, Prune}, Copying: []string{Backup, Restore}, Failed: gauges.failed, Progress: gauges.progress,
+		List: func(ctx context.Context) error {
+			list, err := m.List(ctx)
+			if err != nil {
+				return fmt.Errorf("listing the backups: %w", err)
+			}
 			gauges.show(list)
-		} else if ctx.Err() == nil {
-			m.Log.Error("listing the backups: " + err.Error())
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-ended:
-		case <-time.After(m.Interval):
-		}
-	}
+			return nil
+		},
+	})
 }
 
 func (g metrics) show(list catalog.Backups) {
@@ -100,34 +72,5 @@ func (g metrics) show(list catalog.Backups) {
 	g.failed.WithLabelValues("verify").Set(one(anyTried && !tried.Verified()))
 	if found {
 		g.restore.WithLabelValues().Set(verified.Verification.Seconds)
-	}
-}
-
-// followJobs exports the reports, and signals when a Job has ended.
-func (m *Monitor) followJobs(ctx context.Context, g metrics, ended chan<- struct{}) {
-	var data map[string]string
-	ends := map[string]time.Time{}
-	for ctx.Err() == nil {
-		if now, err := m.Reports(ctx); err == nil { // tend's loop reports an API server that is away
-			data = now
-		}
-		m.busy.Store(read(data, Backup).Running || read(data, Restore).Running)
-		for _, operation := range []string{Backup, Restore, Prune} {
-			r := read(data, operation)
-			g.failed.WithLabelValues(operation).Set(one(r.Error != ""))
-			if r.Running {
-				g.progress.WithLabelValues(operation).Set(float64(r.Done) / float64(max(1, r.Shards)))
-				continue
-			}
-			g.progress.DeleteLabelValues(operation)
-			if !r.At.Equal(ends[operation]) && len(ended) == 0 {
-				ends[operation] = r.At
-				ended <- struct{}{}
-			}
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(3 * time.Second):
-		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package backupstatus makes backups visible in Kubernetes. Their Jobs end, so each leaves its report in a ConfigMap.
-// tend reads these reports and the store, and exports both as metrics.
+// Package backupstatus makes backups and volume snapshots visible in Kubernetes. Their Jobs end, so each leaves its report in
+// a ConfigMap. tend reads these reports, lists what the Jobs have stored, and exports both as metrics.
 package backupstatus
 
 import (
@@ -39,23 +39,27 @@ func Of(p *backup.Progress) Report {
 	return Report{At: time.Now(), Running: true, Shards: p.Shards.Load(), Done: p.Done.Load(), Bytes: p.Bytes.Load()}
 }
 
-// Progress returns a line for people.
-func (r Report) Progress() string {
-	return fmt.Sprintf("%d of %d shards, %s", r.Done, r.Shards, backup.Size(r.Bytes))
+// Progress returns a line for people. unit is what the operation counts, such as "shards".
+func (r Report) Progress(unit string) string {
+	if r.Bytes == 0 {
+		return fmt.Sprintf("%d of %d %s", r.Done, r.Shards, unit)
+	}
+	return fmt.Sprintf("%d of %d %s, %s", r.Done, r.Shards, unit, backup.Size(r.Bytes))
 }
 
 // Write puts the report into the data of the ConfigMap. A run that goes on keeps the error of the one before, so that an
 // alert does not end with each new attempt.
 func (r Report) Write(data map[string]string, operation string) {
 	if r.Running {
-		r.Error = read(data, operation).Error
+		r.Error = Read(data, operation).Error
 	}
 	r.Error = r.Error[:min(len(r.Error), 4096)]
 	text, _ := json.Marshal(r) // it has only texts, numbers and a time
 	data[operation] = string(text)
 }
 
-func read(data map[string]string, operation string) (r Report) {
+// Read returns the report of an operation from the data of the ConfigMap.
+func Read(data map[string]string, operation string) (r Report) {
 	_ = json.Unmarshal([]byte(data[operation]), &r) // there is none before the first run
 	if r.Running && time.Since(r.At) > silentFor {
 		r.Running, r.Error = false, "it was killed"

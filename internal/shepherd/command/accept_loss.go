@@ -54,7 +54,7 @@ func runAcceptLoss(ctx context.Context, s *settings, args []string) error {
 	for _, loss := range losses {
 		fmt.Fprintln(out, " ", loss.text)
 	}
-	if !s.replaceLostVolumes {
+	if !s.replaceLostVolumes && seen.facts.Replacement == nil && s.lostNodeAfter == 0 {
 		fmt.Fprintln(out, "shepherd replaces peers that lost their volume only with recovery.replaceLostVolumes, which is off; until you turn it on, nothing will change.")
 	}
 	if !s.yes {

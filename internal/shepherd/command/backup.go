@@ -39,7 +39,7 @@ func backupCommand(b builder) *cobra.Command {
 		f.Var((*size)(&shared.store.PartSize), "part-size", "size of the parts of an upload; a shard can have 10,000")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.operate(ctx, backupstatus.Backup, func(ctx context.Context, progress *backup.Progress) (string, error) { return t.take(ctx, s, progress) })
+		return s.operate(ctx, s.backupJob(backupstatus.Backup), func(ctx context.Context, progress *backup.Progress) (string, error) { return t.take(ctx, s, progress) })
 	}
 	return b.command("backup", "Copy one replica of each shard to an object store", commandline.Arguments(0, 0), define, run)
 }

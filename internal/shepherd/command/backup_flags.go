@@ -98,7 +98,7 @@ func (f *flags) monitoring() {
 	f.settings.backup.monitor = m
 	f.store()
 	f.backupObject()
-	f.duration(&m.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups")
+	f.duration(&m.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups and of the volume snapshots")
 	f.duration(&m.RPO, "rpo", defaultRPO, "for alerts: how old the newest backup may be")
 	f.duration(&m.RTO, "rto", 0, "for alerts: how long a restore may take")
 	f.duration(&m.VerifyWithin, "verify-within", 0, "for alerts: how old the newest verified backup may be")

@@ -57,13 +57,13 @@ func (l backupList) Text() string {
 			verified = "inconclusive"
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.ID, age(b), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified)
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()
 }
 
-func age(b catalog.Backup) string { return humanduration.HumanDuration(time.Since(b.Started)) }
+func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }
 
 // lastVerified returns the line about backups for the check before an upgrade, which cannot be undone without one.
 func (s *settings) lastVerified(ctx context.Context) statusscreen.Finding {
@@ -78,7 +78,7 @@ func (s *settings) lastVerified(ctx context.Context) statusscreen.Finding {
 	case !found:
 		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
 	default:
-		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b))
+		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.Started))
 	}
 	return f
 }

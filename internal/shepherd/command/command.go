@@ -10,6 +10,7 @@ import (
 	"net"
 	"runtime/debug"
 
+	snapshotclient "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/typed/volumesnapshot/v1"
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/kubernetes"
 
@@ -26,6 +27,8 @@ type Process struct {
 	// Connect returns a client of the API server. Dial connects to a server by name and port.
 	Connect func() (kubernetes.Interface, error)
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
+	// ConnectSnapshots returns the clients for volume snapshots. It works outside a pod too.
+	ConnectSnapshots func() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error)
 	// Logging receives the logger, for the messages of libraries; it may be nil.
 	Logging func(*slog.Logger)
 }
@@ -39,8 +42,8 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("shepherd", "Starts, updates, scales and repairs a Qdrant cluster without losing a shard", version)
 	for _, add := range []func(builder) *cobra.Command{
-		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, scaleCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
-		backupCommand, backupsCommand, restoreCommand, verifyCommand, pruneCommand, certificatesCommand, generateKeyCommand, generateCertificateCommand,
+		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, scaleCommand, replaceCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
+		backupCommand, backupsCommand, restoreCommand, verifyCommand, pruneCommand, volumeSnapshotsCommand, certificatesCommand, claimTemplatesCommand, generateKeyCommand, generateCertificateCommand,
 	} {
 		root.AddCommand(add(builder{process, version}))
 	}
@@ -90,7 +93,7 @@ func untilStopped(ctx context.Context, err error) error {
 var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "proxy-metrics": true}
 
 // jobs take long, so they log their progress too.
-var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true}
+var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true, "take": true}
 
 func (s *settings) setLog(command string) error {
 	var level slog.Level

@@ -15,20 +15,33 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
-// operation is a backup, restore, verification or prune. It returns a sentence about its result.
+// operation is the work of a Job, such as a backup. It returns a sentence about its result.
 type operation func(context.Context, *backup.Progress) (string, error)
+
+// reporting says where and how an operation reports.
+type reporting struct {
+	// object names the Lease and the ConfigMap; it is empty outside a release. name is the entry of the ConfigMap.
+	object, name string
+	// unit is what the progress counts.
+	unit string
+}
+
+// backupJob returns how an operation on backups reports.
+func (s *settings) backupJob(name string) reporting {
+	return reporting{object: s.backup.object, name: name, unit: "shards"}
+}
 
 // lockTiming outlasts a restart of the API server. The lock of a Job that was killed is free after a minute.
 var lockTiming = kube.LeaderTiming{Lease: time.Minute, Renew: 45 * time.Second, Retry: 3 * time.Second}
 
 // operate runs an operation and shows its progress. In a release, it holds the lock meanwhile, and leaves Events and a
 // report. A dry run does neither.
-func (s *settings) operate(ctx context.Context, name string, do operation) error {
-	if s.backup.object == "" || s.dryRun {
-		_, err := s.follow(ctx, do, func(backupstatus.Report) {})
+func (s *settings) operate(ctx context.Context, job reporting, do operation) error {
+	if job.object == "" || s.dryRun {
+		_, err := s.follow(ctx, do, job.unit, func(backupstatus.Report) {})
 		return err
 	}
-	s.leaderLease = s.backup.object
+	s.leaderLease = job.object
 	client, err := s.kube()
 	if err != nil {
 		return err
@@ -41,13 +54,13 @@ func (s *settings) operate(ctx context.Context, name string, do operation) error
 		}
 	}
 	report := func(r backupstatus.Report) {
-		complain(client.UpdateConfigMap(lasting, s.backup.object, func(data map[string]string) { r.Write(data, name) }))
+		complain(client.UpdateConfigMap(lasting, job.object, func(data map[string]string) { r.Write(data, job.name) }))
 	}
-	title := strings.ToUpper(name[:1]) + name[1:]
+	title := strings.ToUpper(job.name[:1]) + job.name[1:]
 	done := false
 	err = client.Lead(ctx, s.pod, lockTiming, func(ctx context.Context) error {
 		complain(client.Event(ctx, false, title+"Started", "in pod "+s.pod))
-		result, err := s.follow(ctx, do, report)
+		result, err := s.follow(ctx, do, job.unit, report)
 		if done = err == nil; done {
 			complain(client.Event(lasting, false, title+"Completed", result))
 		} else {
@@ -59,13 +72,13 @@ func (s *settings) operate(ctx context.Context, name string, do operation) error
 	case done:
 		return nil
 	case errors.Is(err, kube.ErrLeadershipLost):
-		return fmt.Errorf("lease %s could not be renewed, so the %s was interrupted: run it again to continue", s.backup.object, name)
+		return fmt.Errorf("lease %s could not be renewed, so the %s was interrupted: run it again to continue", job.object, job.name)
 	}
 	return err
 }
 
 // follow runs an operation, reports on it from its start to its end, and prints its result.
-func (s *settings) follow(ctx context.Context, do operation, report func(backupstatus.Report)) (result string, err error) {
+func (s *settings) follow(ctx context.Context, do operation, unit string, report func(backupstatus.Report)) (result string, err error) {
 	progress, ended := backup.NewProgress(s.backup.maxRate), make(chan struct{})
 	report(backupstatus.Of(progress))
 	go func() {
@@ -80,11 +93,11 @@ func (s *settings) follow(ctx context.Context, do operation, report func(backups
 		select {
 		case <-redraw:
 			// The cursor returns, so that the next line overwrites this one.
-			_, _ = fmt.Fprintf(s.process.Err, "%s\x1b[K\r", backupstatus.Of(progress).Progress())
+			_, _ = fmt.Fprintf(s.process.Err, "%s\x1b[K\r", backupstatus.Of(progress).Progress(unit))
 		case <-reports:
 			r := backupstatus.Of(progress)
 			if report(r); redraw == nil && r.Shards > 0 {
-				s.log.Info(r.Progress())
+				s.log.Info(r.Progress(unit))
 			}
 		case <-ended:
 			r := backupstatus.Of(progress)

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	restPort = "6333"
-	p2pPort  = "6335"
+	restPort  = "6333"
+	p2pPort   = "6335"
+	watchPort = "6337"
 	// requestTimeout bounds requests without their own deadline. The server answers the recovery of a shard from a
 	// snapshot only when it is done.
 	requestTimeout = 5 * time.Minute

@@ -45,7 +45,7 @@ func restoreCommand(b builder) *cobra.Command {
 		if err := r.parse(s); err != nil {
 			return err
 		}
-		return s.operate(ctx, backupstatus.Restore, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return s.operate(ctx, s.backupJob(backupstatus.Restore), func(ctx context.Context, progress *backup.Progress) (string, error) {
 			return r.restore(ctx, s, progress)
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,14 +17,7 @@ import (
 )
 
 func scaleCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		s := f.settings
-		f.looking()
-		f.BoolVar(&s.cancel, "cancel", false, "cancel the request; the pods that were being drained receive shards again")
-		f.BoolVar(&s.noWait, "no-wait", false, "store the request and do not show its progress")
-		f.duration(&s.interval, "interval", 2*time.Second, "interval between two lines of progress")
-	}
-	return b.command("scale PODS", "Change the number of pods; pods that leave are drained first, while they run", commandline.Arguments(0, 1), define, runScale)
+	return b.command("scale PODS", "Change the number of pods; pods that leave are drained first, while they run", commandline.Arguments(0, 1), (*flags).request, runScale)
 }
 
 func runScale(ctx context.Context, s *settings, args []string) error {
@@ -142,42 +134,15 @@ func inTheValues(pods int) string {
 
 // follow shows the progress of a request until it is done.
 func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
-	last, gone := "", false
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(s.interval):
-		}
-		seen, err := s.look(ctx)
-		if ctx.Err() != nil {
-			continue
-		}
-		if err == nil && seen.facts.NoState != "" {
-			err = errors.New(seen.facts.NoState)
-		}
+	return s.followRequest(ctx, func(seen look) (string, bool, error) {
 		switch {
-		case err != nil:
-			// The request is stored, and goes on without this command.
-			if err := s.printf("%s\n", err); err != nil {
-				return err
-			}
-			continue
 		case seen.facts.StatefulSet.Replicas == request.To:
-			return s.printf("Scaled down to %d.\n%s", request.To, inTheValues(request.To))
-		case seen.facts.Scale != request && !gone:
-			gone = true // the number of pods was read before the request, and may have been lowered in between
-			continue
+			return fmt.Sprintf("Scaled down to %d.\n%s", request.To, strings.TrimSpace(inTheValues(request.To))), true, nil
 		case seen.facts.Scale != request:
-			return errors.New("the request is gone: it was cancelled, or somebody else has changed the number of pods")
+			return "", false, errors.New("the request is gone: it was cancelled, or somebody else has changed the number of pods")
 		}
-		if line := progress(seen, request); line != last {
-			if err := s.printf("%s\n", line); err != nil {
-				return err
-			}
-			last = line
-		}
-	}
+		return progress(seen, request), false, nil
+	})
 }
 
 // progress says what is left on the pods that leave, and why that does not move.
@@ -195,16 +160,7 @@ func progress(seen look, request tend.ScaleRequest) string {
 	for _, p := range leaving {
 		parts = append(parts, fmt.Sprintf("%s has %d replicas of %s", p.Pod, p.Replicas, statusscreen.Size(max(0, p.Bytes))))
 	}
-	line := strings.Join(parts, ", ")
-	if status.Held != "" {
-		line += "\n! " + status.Held
-	}
-	for _, note := range status.Notes {
-		if note.Warning {
-			line += "\n! " + note.Reason + ": " + note.Text
-		}
-	}
-	return line
+	return strings.Join(parts, ", ") + obstacles(outlook)
 }
 
 func (s *settings) printf(format string, args ...any) error {

@@ -35,13 +35,14 @@ type settings struct {
 	tlsPeers, restart                                                         bool
 	maxWait, permitFor, gracePeriod, preStop, apiWait, setAsideKeep, interval time.Duration
 
-	memory                          int64
-	confirm, maxConcurrentTransfers int
-	strategy, transferMethod        string
-	replaceLostVolumes, dryRun      bool
-	dropSurplus                     bool
-	untouched                       []string
-	quotas                          string
+	memory                            int64
+	confirm, maxConcurrentTransfers   int
+	strategy, transferMethod          string
+	replaceLostVolumes, dryRun        bool
+	dropSurplus, deleteClaims, grow   bool
+	lostNodeAfter, resizeRestartAfter time.Duration
+	untouched                         []string
+	quotas                            string
 
 	// Commands for people and hooks.
 	output, service, secret string
@@ -54,8 +55,9 @@ type settings struct {
 	timeout                 time.Duration
 	secretKeys              []string
 
-	tls    tlsSettings
-	backup backupSettings
+	tls             tlsSettings
+	backup          backupSettings
+	volumeSnapshots volumeSnapshotSettings
 }
 
 func (f *flags) cluster() {
@@ -95,6 +97,10 @@ func (f *flags) planning() {
 	f.StringVar(&s.stateConfigMap, "state-configmap", "", "ConfigMap of the guard and of accept-loss")
 	f.StringVar(&s.strategy, "strategy", "count", "what to balance over the peers: count (of replicas), size, or none")
 	f.BoolVar(&s.replaceLostVolumes, "replace-lost-volumes", false, "replace peers that have lost their volume")
+	f.BoolVar(&s.deleteClaims, "delete-claims", false, "delete the claims of a peer that is replaced")
+	f.duration(&s.lostNodeAfter, "lost-node-after", 0, "replace a peer whose local volume is on a node that has been away for so long; 0: never")
+	f.BoolVar(&s.grow, "grow", false, "grow claims to the sizes of their templates")
+	f.duration(&s.resizeRestartAfter, "resize-restart-after", 5*time.Minute, "how long a file system may take to grow before its pod is restarted")
 	f.StringSliceVar(&s.untouched, "untouched", nil, "collections that balancing does not move")
 	f.BoolVar(&s.dropSurplus, "drop-surplus", false, "drop replicas beyond the replication factor, also those that shepherd did not make")
 	f.BoolVar(&s.autoscaled, "autoscaled", false, "a HorizontalPodAutoscaler sets the number of pods: the command scale refuses to change it, and tend drains the pods that the autoscaler wants to remove")
@@ -121,6 +127,9 @@ func (s *settings) kube() (*kube.Client, error) {
 	client := kube.New(api, s.names())
 	if s.readNodes {
 		client.ReadNodes()
+	}
+	if s.lostNodeAfter > 0 {
+		client.ReadLocalVolumes()
 	}
 	if s.autoscaled {
 		client.ReadAutoscaler()

@@ -14,9 +14,10 @@ func statusCommand(b builder) *cobra.Command {
 	define := func(f *flags) {
 		f.looking()
 		f.StringVar(&f.settings.lease, "lease", "", "Lease of the stop permit (default: the StatefulSet's name with -stop)")
+		f.volumeSnapshotObject()
 		f.output()
 	}
-	return b.command("status", "Show peers, shards, transfers, and the next changes", commandline.Arguments(0, 0), define, runStatus)
+	return b.command("status", "Show peers, volumes, shards, transfers, and the next changes", commandline.Arguments(0, 0), define, runStatus)
 }
 
 func runStatus(ctx context.Context, s *settings, _ []string) error {
@@ -32,5 +33,7 @@ func runStatus(ctx context.Context, s *settings, _ []string) error {
 		return err
 	}
 	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
-	return s.show(statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.facts, seen.picture, outlook))
+	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.facts, seen.picture, outlook)
+	status.VolumeSnapshots = s.volumeSnapshotStatus(ctx, seen.client)
+	return s.show(status)
 }

@@ -34,6 +34,7 @@ func tendCommand(b builder) *cobra.Command {
 		s.tls.define(f)
 		f.publishing()
 		f.monitoring()
+		f.volumeSnapshotMonitoring()
 		f.BoolVar(&s.dryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
 	}
 	return b.command("tend", "Drain, repair and balance the whole cluster (one leader at a time)", commandline.Arguments(0, 0), define, runTend)
@@ -76,6 +77,9 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 			if s.backup.store.Bucket != "" {
 				leading.Go(func() error { return s.monitorBackups(ctx, client, registry) })
 			}
+			if s.volumeSnapshots.object != "" {
+				leading.Go(func() error { return s.monitorVolumeSnapshots(ctx, client, registry) })
+			}
 			leading.Go(func() error { return s.tend(ctx, client, events, peers, planning, registry, pulse) })
 			return leading.Wait()
 		})
@@ -100,7 +104,7 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 		Method:     s.transferMethod,
 		DryRun:     s.dryRun,
 		Leading:    func() bool { return ctx.Err() == nil },
-		Copying:    s.backup.monitor.Busy,
+		Copying:    func() bool { return s.backup.monitor.Busy() || s.volumeSnapshots.jobs.Busy() },
 		Interval:   s.interval,
 		Confirm:    s.confirm,
 		Registerer: registry,
@@ -123,6 +127,10 @@ func (s *settings) planningSettings() (tend.Settings, error) {
 		Strategy:           plan.Strategy(s.strategy),
 		Limit:              s.maxConcurrentTransfers,
 		ReplaceLostVolumes: s.replaceLostVolumes,
+		DeleteClaims:       s.deleteClaims,
+		LostNodeAfter:      s.lostNodeAfter,
+		Grow:               s.grow,
+		ResizeRestartAfter: s.resizeRestartAfter,
 		Untouched:          s.untouched,
 		DropSurplus:        s.dropSurplus,
 	}, nil

@@ -22,7 +22,7 @@ func verifyCommand(b builder) *cobra.Command {
 		f.StringVar(&id, "backup", "", "ID of the backup (default: the newest one)")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.operate(ctx, "verify", func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return s.operate(ctx, s.backupJob("verify"), func(ctx context.Context, progress *backup.Progress) (string, error) {
 			identities, err := s.identities()
 			if err != nil {
 				return "", err

@@ -59,3 +59,12 @@ func (c *Cache) Claims(_ context.Context, upTo int) ([]Claim, error) {
 	}
 	return c.ownClaims(objects, upTo), nil
 }
+
+// Volumes returns the same as Client.Volumes, from memory.
+func (c *Cache) Volumes(context.Context) ([]Volume, error) {
+	objects, err := c.claims.PersistentVolumeClaims(c.names.Namespace).List(labels.Everything())
+	if err != nil {
+		return nil, fmt.Errorf("listing claims: %w", err)
+	}
+	return c.ownVolumes(objects), nil
+}

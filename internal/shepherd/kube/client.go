@@ -6,9 +6,11 @@ import (
 	"sync"
 	"time"
 
+	snapshotclient "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/typed/volumesnapshot/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
 )
 
 // callTimeout bounds one call, so that an API server that accepts connections and never answers cannot block its
@@ -22,8 +24,8 @@ type Client struct {
 	names     Names
 	now       func() time.Time
 	readNodes bool
-	// readAutoscaler: see ReadAutoscaler.
-	readAutoscaler bool
+	// See ReadAutoscaler and ReadLocalVolumes.
+	readAutoscaler, readLocalVolumes bool
 
 	mu    sync.Mutex
 	zones map[string]string // by node
@@ -50,6 +52,29 @@ func Connect() (kubernetes.Interface, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding the API server: %w", err)
 	}
+	return connect(config)
+}
+
+// ConnectSnapshots returns the clients for volume snapshots. Outside a pod it uses the kubeconfig, as kubectl does: a restore
+// runs before its release exists, and may need the permissions of an administrator.
+func ConnectSnapshots() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error) {
+	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil).ClientConfig()
+	if err != nil {
+		return nil, nil, fmt.Errorf("finding the API server: %w", err)
+	}
+	api, err := connect(config)
+	if err != nil {
+		return nil, nil, err
+	}
+	snapshots, err := snapshotclient.NewForConfig(config)
+	if err != nil {
+		return nil, nil, fmt.Errorf("reaching the API server: %w", err)
+	}
+	return api, snapshots, nil
+}
+
+// connect completes the configuration, and returns its client.
+func connect(config *rest.Config) (kubernetes.Interface, error) {
 	// A pod that starts reads every claim by name; client-go's default limit of 5 requests per second would delay it.
 	config.QPS, config.Burst = 50, 100
 	config.UserAgent = "qdrant-shepherd"
@@ -65,6 +90,9 @@ func IsNotFound(err error) bool { return apierrors.IsNotFound(err) }
 
 // IsDenied reports whether the error means that the API server denies the account access or does not know it.
 func IsDenied(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) }
+
+// IsRefused reports whether the error means that the API server does not accept a change, so that repeating it is in vain.
+func IsRefused(err error) bool { return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) }
 
 func bounded(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, callTimeout)

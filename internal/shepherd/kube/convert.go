@@ -1,8 +1,10 @@
 package kube
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,13 +22,20 @@ import (
 const serverContainer = "qdrant"
 
 func readStatefulSet(object *appsv1.StatefulSet) StatefulSet {
-	return StatefulSet{
+	s := StatefulSet{
 		UID:      string(object.UID),
 		Replicas: replicasOf(object),
 		Deleting: object.DeletionTimestamp != nil,
 		Paused:   set(object.Annotations[AnnotationPaused]),
 		Updating: updating(object),
 	}
+	s.Orphaning = s.Deleting && slices.Contains(object.Finalizers, metav1.FinalizerOrphanDependents)
+	for _, template := range object.Spec.VolumeClaimTemplates {
+		if i := slices.Index(templateNames[:], template.Name); i >= 0 {
+			s.Templates[i] = readTemplate(template)
+		}
+	}
+	return s
 }
 
 // set reports whether an annotation switches something on.
@@ -65,6 +74,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		Node:     object.Spec.NodeName,
 		Zone:     object.Labels[corev1.LabelTopologyZone],
 		Created:  object.CreationTimestamp.Time,
+		Changed:  changed(object),
 	}
 	if reasons := strings.ReplaceAll(object.Annotations[AnnotationStopNow], " ", ""); reasons != "" {
 		pod.StopNow = strings.Split(reasons, ",")
@@ -94,6 +104,21 @@ func ready(object *corev1.Pod) bool {
 		}
 	}
 	return false
+}
+
+func changed(object *corev1.Pod) time.Time {
+	times := []time.Time{{}}
+	for _, condition := range object.Status.Conditions {
+		if condition.Type == corev1.PodReady {
+			times = append(times, condition.LastTransitionTime.Time)
+		}
+	}
+	for _, status := range object.Status.InitContainerStatuses {
+		if running := status.State.Running; running != nil {
+			times = append(times, running.StartedAt.Time)
+		}
+	}
+	return slices.MaxFunc(times, time.Time.Compare)
 }
 
 // starting reports whether an init container has yet to end before the server runs. A sidecar is listed with the init
@@ -142,6 +167,15 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 	}
 	if claim.Drained, err = peerAnnotation(object, AnnotationDrained); err != nil {
 		return claim, err
+	}
+	if claim.Retired, err = peerAnnotation(object, AnnotationRetired); err != nil {
+		return claim, err
+	}
+	if text, found := object.Annotations[AnnotationRestored]; found {
+		claim.Restored = &Restored{}
+		if json.Unmarshal([]byte(text), claim.Restored) != nil || claim.Restored.ID == "" {
+			return claim, &unreadable{claim: object.Name, annotation: AnnotationRestored, text: text, wanted: "record of a restore"}
+		}
 	}
 	if text, found := object.Annotations[AnnotationStarts]; found {
 		claim.Starts, err = strconv.Atoi(text)

@@ -63,11 +63,16 @@ func (c *Client) Pods(ctx context.Context) ([]Pod, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing pods: %w", err)
 	}
-	pods := make([]*corev1.Pod, 0, len(list.Items))
-	for i := range list.Items {
-		pods = append(pods, &list.Items[i])
+	return c.ownPods(ctx, pointers(list.Items)), nil
+}
+
+// pointers returns the items of a list in the form in which a cache has them.
+func pointers[T any](items []T) []*T {
+	list := make([]*T, len(items))
+	for i := range items {
+		list[i] = &items[i]
 	}
-	return c.ownPods(ctx, pods), nil
+	return list
 }
 
 func (c *Client) ownPods(ctx context.Context, objects []*corev1.Pod) []Pod {

@@ -29,11 +29,11 @@ type Names struct {
 func (n Names) Pod(ordinal int) string { return fmt.Sprintf("%s-%d", n.StatefulSet, ordinal) }
 
 // Claim returns the name of the data claim of an ordinal.
-func (n Names) Claim(ordinal int) string { return "qdrant-storage-" + n.Pod(ordinal) }
+func (n Names) Claim(ordinal int) string { return DataTemplate + "-" + n.Pod(ordinal) }
 
 // Ordinal returns the ordinal in the name of a pod or claim, or -1 if it does not belong to this StatefulSet.
 func (n Names) Ordinal(name string) int {
-	text, found := strings.CutPrefix(strings.TrimPrefix(name, "qdrant-storage-"), n.StatefulSet+"-")
+	text, found := strings.CutPrefix(strings.TrimPrefix(name, DataTemplate+"-"), n.StatefulSet+"-")
 	if !found {
 		return -1
 	}
@@ -59,6 +59,14 @@ const (
 	// AnnotationDrained on a data claim: the id of the peer that was drained and removed; its volume has no data that
 	// is needed.
 	AnnotationDrained = "qdrant-shepherd.io/drained"
+	// AnnotationRetired on a data claim: the id of the peer that is being replaced. Its pod stops only after the peer has
+	// left the cluster, and no new peer starts on the volume, because the claim is about to be deleted.
+	AnnotationRetired = "qdrant-shepherd.io/retired"
+	// AnnotationRestored on a data claim: the volume comes from a set of volume snapshots, and no server has run on it
+	// yet; see Restored.
+	AnnotationRestored = "qdrant-shepherd.io/restored"
+	// AnnotationGrowthRefused on any claim: why the API server did not let it grow to the size of its template.
+	AnnotationGrowthRefused = "qdrant-shepherd.io/growth-refused"
 	// AnnotationSpace on a data claim: FREE/SIZE, the bytes that are free on the volume and those that it has.
 	AnnotationSpace = "qdrant-shepherd.io/space"
 	// AnnotationCertificates on a data claim: the certificates that the server uses; see certs.Report.
@@ -94,9 +102,13 @@ type StatefulSet struct {
 	Gone            bool
 	Deleting        bool
 	NamespaceEnding bool
-	Paused          bool
+	// Orphaning: it is being deleted without its pods.
+	Orphaning bool
+	Paused    bool
 	// Updating: some pods are not ready or do not have the latest revision yet.
 	Updating bool
+	// Templates is an array, so that StatefulSets can be compared. Template finds one.
+	Templates [len(templateNames)]Template
 }
 
 // Pod has the properties of a pod that shepherd uses.
@@ -124,6 +136,9 @@ type Pod struct {
 	// ZoneUnknown says why the zone could not be read; Zone is empty then.
 	ZoneUnknown string
 	Created     time.Time
+	// Changed is when its readiness last changed or an init container last began to run, as after a reboot of the node. It
+	// is zero if neither has happened.
+	Changed time.Time
 }
 
 // Claim has the properties of a data claim that shepherd uses.
@@ -138,7 +153,10 @@ type Claim struct {
 	Verdict    string
 	VerdictPod string
 	Drained    clusterapi.PeerID
-	// Unreadable says which annotation has an invalid value. Then the five fields above are unknown.
+	Retired    clusterapi.PeerID
+	// Restored is nil without its annotation.
+	Restored *Restored
+	// Unreadable says which annotation has an invalid value. Then the fields from Peer on are unknown.
 	Unreadable string
 	// Free are the bytes that were free on the volume when its pod last measured them, Size are those that it has; Size
 	// is 0 if nobody has measured them.
@@ -155,6 +173,24 @@ type Claim struct {
 	// Forced and HeldStop are zero without their annotations.
 	Forced   ForcedStop
 	HeldStop HeldStop
+}
+
+// Restored describes the set of volume snapshots that a volume comes from.
+type Restored struct {
+	// ID differs for each restore, also of the same set.
+	ID  string `json:"id"`
+	Set string `json:"set"`
+	// Term and Commit are those of the consensus on all volumes of the set.
+	Term   uint64 `json:"term"`
+	Commit uint64 `json:"commit"`
+	// Peers are all members of the cluster, by the ordinals of their pods.
+	Peers []clusterapi.PeerID `json:"peers"`
+}
+
+// String returns the value of AnnotationRestored.
+func (r Restored) String() string {
+	text, _ := json.Marshal(r) // it has only texts and numbers
+	return string(text)
 }
 
 // HeldStop is a stop that waits. The sidecar writes it again twice a minute as long as that lasts.

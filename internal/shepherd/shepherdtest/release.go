@@ -7,10 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 
+	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
+	snapshotfake "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/fake"
+	snapshotclient "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/typed/volumesnapshot/v1"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -19,10 +24,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/fake"
+	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
 const (
@@ -38,6 +45,8 @@ const (
 type Release struct {
 	Cluster *qdranttest.Cluster
 	API     *fake.Clientset
+	// Snapshots is nil until TakeVolumeSnapshots is called.
+	Snapshots *snapshotfake.Clientset
 	// Env has the variables of shepherd's commands, and In their standard input.
 	Env map[string]string
 	In  string
@@ -54,7 +63,9 @@ func New(t testing.TB, n int, options qdranttest.Options) *Release {
 	objects := []runtime.Object{
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: Namespace}},
 		&appsv1.StatefulSet{
-			ObjectMeta: in(StatefulSet), Spec: appsv1.StatefulSetSpec{Replicas: new(int32(n))},
+			ObjectMeta: in(StatefulSet), Spec: appsv1.StatefulSetSpec{
+				Replicas: new(int32(n)), VolumeClaimTemplates: []corev1.PersistentVolumeClaim{{ObjectMeta: metav1.ObjectMeta{Name: kube.DataTemplate}}},
+			},
 			Status: appsv1.StatefulSetStatus{Replicas: int32(n), ReadyReplicas: int32(n), UpdatedReplicas: int32(n)},
 		},
 		&corev1.ConfigMap{ObjectMeta: in("q-tend")},
@@ -78,6 +89,21 @@ func New(t testing.TB, n int, options qdranttest.Options) *Release {
 	return w
 }
 
+// TakeVolumeSnapshots gives the release the objects for volume snapshots, and a driver whose snapshots are ready at once.
+func (w *Release) TakeVolumeSnapshots(t testing.TB) {
+	t.Helper()
+	object := metav1.ObjectMeta{Namespace: Namespace, Name: "q-volumes"}
+	require.NoError(t, w.API.Tracker().Add(&corev1.ConfigMap{ObjectMeta: object}))
+	require.NoError(t, w.API.Tracker().Add(&coordinationv1.Lease{ObjectMeta: object}))
+	w.Env["SHEPHERD_VOLUME_SNAPSHOT_OBJECT"] = object.Name
+	w.Snapshots = snapshotfake.NewSimpleClientset() //nolint:staticcheck // the module has no NewClientset
+	w.Snapshots.PrependReactor("create", "volumesnapshots", func(action k8stesting.Action) (bool, runtime.Object, error) {
+		snapshot := action.(k8stesting.CreateAction).GetObject().(*snapshotv1.VolumeSnapshot)
+		snapshot.CreationTimestamp, snapshot.Status = metav1.Now(), &snapshotv1.VolumeSnapshotStatus{ReadyToUse: new(true)}
+		return false, nil, nil
+	})
+}
+
 // Dial connects to the server of a pod by the pod's host name.
 func (w *Release) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	for _, server := range w.Cluster.Servers() {
@@ -90,6 +116,21 @@ func (w *Release) Dial(ctx context.Context, network, address string) (net.Conn, 
 		}
 	}
 	return nil, errors.New("no such host: " + address)
+}
+
+// DialWithSidecars is Dial with sidecars that answer a request to sync their volume with a status.
+func (w *Release) DialWithSidecars(t testing.TB, status int) func(ctx context.Context, network, address string) (net.Conn, error) {
+	t.Helper()
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST "+watch.SyncPath, func(response http.ResponseWriter, _ *http.Request) { response.WriteHeader(status) })
+	sidecar := httptest.NewServer(mux)
+	t.Cleanup(sidecar.Close)
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if strings.HasSuffix(address, watch.DefaultListen) {
+			return new(net.Dialer).DialContext(ctx, network, sidecar.Listener.Addr().String())
+		}
+		return w.Dial(ctx, network, address)
+	}
 }
 
 // DialFrom is Dial from inside a pod, whose own server is localhost.
@@ -112,7 +153,10 @@ func (w *Release) RunWith(ctx context.Context, dial func(context.Context, string
 		Env: func(name string) string { return w.Env[name] },
 		In:  strings.NewReader(w.In), Out: &stdout, Err: &stderr,
 		Connect: func() (kubernetes.Interface, error) { return w.API, nil },
-		Dial:    dial,
+		ConnectSnapshots: func() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error) {
+			return w.API, w.Snapshots.SnapshotV1(), nil
+		},
+		Dial: dial,
 	})
 	return code, stdout.String(), stderr.String()
 }

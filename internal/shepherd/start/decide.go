@@ -49,13 +49,30 @@ var table = []row{
 		why: func(s Situation) string { return s.WrongVersion },
 	},
 	{
+		name: "a restored volume that does not fit", when: []condition{reached, restored, misfits}, then: WaitRestore,
+		why: misfit,
+	},
+	{
+		name: "a restored volume", when: []condition{reached, restored}, then: Restore,
+		why: func(s Situation) string {
+			return fmt.Sprintf("the volume comes from the volume snapshots %s: giving its peers the addresses of this release", s.Claim.Restored.Set)
+		},
+	},
+	{
+		name: "own state of another release", when: []condition{state, elsewhere, or(reached, awayForLong)}, then: WaitClone,
+		why: func(s Situation) string {
+			return fmt.Sprintf("the volume belongs to the peer at %s, and its server would join that cluster: create the claims with shepherd volume-snapshots restore, or use the volume in the namespace and under the name that it had",
+				s.Volume.State.URI)
+		},
+	},
+	{
 		name: "own state with another scheme", when: []condition{state, otherScheme}, then: WaitScheme,
 		why: func(s Situation) string {
 			return fmt.Sprintf("the peers know this one as %s and could not reach it at %s, because TLS between peers cannot change: set tls.mode and tls.p2p back, and move the data to a new release", s.Volume.State.URI, s.URI)
 		},
 	},
 	{
-		name: "own state, and the API server has been away for long", when: []condition{state, awayForLong, not(older), not(foreign)}, then: Start, confirm: true,
+		name: "own state, and the API server has been away for long", when: []condition{state, awayForLong, not(older), not(foreign), not(restored)}, then: Start, confirm: true,
 		why: func(s Situation) string {
 			return fmt.Sprintf("peer %s starts on an unchecked volume, because the API server does not answer", s.Volume.State.Peer)
 		},
@@ -76,12 +93,18 @@ var table = []row{
 		name: "the API server is away", when: []condition{not(reached)}, then: WaitKubernetes,
 		why: func(s Situation) string {
 			switch {
-			case older(s), foreign(s):
+			case older(s), foreign(s), restored(s):
 				return "the API server does not answer, and the volume does not match its claim as it was last read: the volume may be an old copy, so it is not started"
 			case s.Volume.State.Exists:
 				return "the API server does not answer, so the volume cannot be checked: waiting for it for a limited time"
 			}
 			return "the volume has no peer, and the API server does not answer, so it is unknown whether it should have one: waiting for it"
+		},
+	},
+	{
+		name: "the claim of a peer that is replaced", when: []condition{retired, not(listed)}, then: WaitRetired,
+		why: func(s Situation) string {
+			return fmt.Sprintf("peer %s is being replaced, so no new peer starts on claim %s: waiting until shepherd has deleted the claim and this pod", s.Claim.Retired, s.claimName())
 		},
 	},
 	{
@@ -195,7 +218,8 @@ var table = []row{
 	},
 }
 
-func not(c condition) condition { return func(s Situation) bool { return !c(s) } }
+func not(c condition) condition   { return func(s Situation) bool { return !c(s) } }
+func or(a, b condition) condition { return func(s Situation) bool { return a(s) || b(s) } }
 
 func held(s Situation) bool             { return s.Claim.Held }
 func corrupt(s Situation) bool          { return s.Corrupt != "" }
@@ -213,6 +237,7 @@ func removed(s Situation) bool          { return s.Removed }
 func listed(s Situation) bool           { return s.Listed }
 func older(s Situation) bool            { return s.Volume.Starts < s.Claim.Starts }
 func drained(s Situation) bool          { return s.Claim.Drained != 0 && s.Claim.Drained == s.Volume.State.Peer }
+func retired(s Situation) bool          { return s.Claim.Retired != 0 }
 func answered(s Situation) bool         { return s.Answers > 0 }
 func live(s Situation) bool             { return s.Live != "" }
 func joinable(s Situation) bool         { return s.Quorum || s.JoinOver }

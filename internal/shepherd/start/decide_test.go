@@ -54,6 +54,11 @@ func everySituation(yield func(Situation)) {
 		}
 		combinations = d.sides
 		yield(s)
+		if s.API == Reached && s.Corrupt == "" && s.Ordinal == 0 {
+			retired := s
+			retired.Claim.Retired = own
+			yield(retired)
+		}
 		// A survivor, and those who were given up for one, matter only to a state that can be checked.
 		if s.API != Reached || s.Corrupt != "" || !s.Volume.State.Exists || s.Volume.Founding {
 			continue
@@ -68,6 +73,11 @@ func everySituation(yield func(Situation)) {
 			s.GivenUpFor = kube.Claim{Name: "c-2", Survived: survived}
 			yield(s)
 		}
+	}
+	fitting, misfitting, unmarked := restoredSituation(), restoredSituation(), restoredSituation()
+	misfitting.Replicas, unmarked.Claim.Restored = 1, nil
+	for _, s := range []Situation{fitting, misfitting, unmarked} {
+		yield(s)
 	}
 	// With a hold nothing else matters, and with one of the others little else.
 	yield(Situation{Claim: kube.Claim{Name: "c", Held: true}, Corrupt: "raft_state.json is no JSON", Keyless: "it is empty", WrongVersion: "it is too old"})
@@ -125,6 +135,14 @@ func TestDecideEverySituation(t *testing.T) {
 		if s.Corrupt != "" || s.API != Reached && (s.API != AwayForLong || !hasState) {
 			ok(d.Verdict.Waits(), "what can't be known waits")
 		}
+		if s.Claim.Retired != 0 && !s.Listed {
+			ok(d.Verdict == WaitRetired, "no new peer starts on a claim that is about to be deleted")
+			return
+		}
+		if s.Volume.State.URI == productionURI {
+			ok(d.Verdict.Waits() || d.Verdict == Restore, "no server starts with the addresses of another release")
+			return
+		}
 		if s.Corrupt == "" && s.API == Reached && s.Keyless == "" && s.WrongVersion == "" {
 			right := hasState && (s.Claim.Peer == own || s.Claim.Peer == kube.Founding) && s.Volume.Starts >= 5
 			switch {
@@ -156,7 +174,8 @@ func TestDecideEverySituation(t *testing.T) {
 			ok(d.URI == "" && d.Bootstrap == "" && !d.Confirm, "a wait starts nothing")
 		}
 	})
-	for _, v := range []Verdict{Found, Join, Start, SetAside, WaitLostVolume, WaitOldVolume, WaitEmptied, WaitPeers, WaitFirst, WaitUnreadable, WaitKubernetes, WaitHold, WaitKey, WaitVersion, WaitScheme, Reinit, WaitSurvivor} {
+	for _, v := range []Verdict{Found, Join, Start, SetAside, WaitLostVolume, WaitOldVolume, WaitEmptied, WaitPeers, WaitFirst, WaitUnreadable, WaitKubernetes, WaitHold, WaitKey, WaitVersion, WaitScheme, Reinit, WaitSurvivor,
+		Restore, WaitRestore, WaitClone, WaitRetired} {
 		assert.NotZero(t, seen[v], v)
 	}
 }

@@ -2,6 +2,7 @@ package start_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"strconv"
@@ -152,6 +153,7 @@ func claimOf(ordinal int, annotations map[string]string) kube.Claim {
 	claim.Version = serverversion.Parse(annotations[kube.AnnotationVersion])
 	claim.Peer = peer(annotations[kube.AnnotationPeer])
 	claim.Drained = peer(annotations[kube.AnnotationDrained])
+	_ = json.Unmarshal([]byte(annotations[kube.AnnotationRestored]), &claim.Restored) // it stays nil without the annotation
 	return claim
 }
 

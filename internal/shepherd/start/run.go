@@ -120,7 +120,7 @@ func (r *runner) once(ctx context.Context) (Decision, bool) {
 		}
 		return d, false
 	}
-	return d, d.Verdict != SetAside
+	return d, !d.Verdict.prepares()
 }
 
 // assess looks. Before a wait ends, it looks again with the current claims of the other ordinals.
@@ -193,7 +193,7 @@ func (r *runner) prepare(ctx context.Context, d Decision, s Situation) error {
 	if err := r.prepareVolume(d, s); err != nil {
 		return &unwritable{err}
 	}
-	if d.Verdict == SetAside {
+	if d.Verdict.prepares() {
 		return nil
 	}
 	if err := expire(r.options.Log, r.options.Storage, r.now(), r.options.SetAsideKeep); err != nil {
@@ -230,6 +230,8 @@ func (r *runner) prepareVolume(d Decision, s Situation) error {
 	switch {
 	case d.Verdict == SetAside:
 		return r.setAside(s)
+	case d.Verdict == Restore:
+		return restore(storage, *s.Claim.Restored, func(ordinal int) string { return r.options.URI(r.options.Names.Pod(ordinal)) })
 	// A founder continues an interrupted founding. After an interrupted join, the leftover state would make it wait
 	// for a leader.
 	case d.Verdict == Found && v.LeftoverPeer != 0 && !v.Beginner, d.Verdict == Join && v.Leftover:
@@ -259,6 +261,9 @@ func marks(d Decision, s Situation, starts int, pod string) map[string]*string {
 	number, verdict := strconv.Itoa(starts), d.Annotation()
 	founding, peer := kube.PeerText(kube.Founding), kube.PeerText(s.Volume.State.Peer)
 	annotations := map[string]*string{kube.AnnotationStarts: &number, kube.AnnotationVerdict: &verdict, kube.AnnotationVerdictPod: &pod}
+	if s.Claim.Restored != nil {
+		annotations[kube.AnnotationRestored] = nil
+	}
 	if d.Verdict == Reinit {
 		asked := strconv.FormatInt(d.Asked, 10)
 		annotations[kube.AnnotationSurvived] = &asked

@@ -277,7 +277,7 @@ func TestRestart(t *testing.T) {
 		c := qdranttest.Start(t, 3, qdranttest.Options{})
 		api := newAPIServer(3)
 		p := newPod(t, 1, api, clients(c, ""))
-		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", "http://q-1.old:6335/")
+		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", "http://q-1.q-headless.old:6335/")
 		p.file(t, ".shepherd/starts", "4\n")
 		api.annotate(1, kube.AnnotationPeer, "1002")
 		api.annotate(1, kube.AnnotationStarts, "4")
@@ -287,7 +287,7 @@ func TestRestart(t *testing.T) {
 
 		c.Server(0).Stop()
 		c.Server(2).Stop()
-		assert.Equal(t, "--uri\nhttp://q-1.old:6335\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t), "nobody is there: it stays")
+		assert.Equal(t, "--uri\nhttp://q-1.q-headless.old:6335\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t), "nobody is there: it stays")
 		assert.Equal(t, 6, api.claim(1).Starts)
 
 		p.file(t, ".shepherd/starts", "5\n") // an old copy is put back

@@ -48,6 +48,8 @@ type Situation struct {
 	Ordinal  int
 	URI      string
 	Fallback string
+	// Replicas is the number of pods of the StatefulSet; 0 if the API server does not answer.
+	Replicas int
 
 	API     Reach
 	APIWhy  string // the error of the API server, if any
@@ -97,7 +99,7 @@ const (
 
 // Assess derives a situation from facts.
 func Assess(f Facts) Situation {
-	s := Situation{Ordinal: f.Ordinal, URI: f.URI, Fallback: f.Fallback, Volume: f.Volume, WrongVersion: wrongVersion(f)}
+	s := Situation{Ordinal: f.Ordinal, URI: f.URI, Fallback: f.Fallback, Replicas: f.StatefulSet.Replicas, Volume: f.Volume, WrongVersion: wrongVersion(f)}
 	if f.Keyless != nil {
 		s.Keyless = f.Keyless.Error()
 	}

@@ -17,9 +17,13 @@ const (
 	Join           Verdict = "join"             // a new peer of an existing cluster
 	Start          Verdict = "start"            // a peer with its own state
 	Reinit         Verdict = "reinit"           // a peer with its own state, which becomes the only voter
+	Restore        Verdict = "restore"          // a volume from a snapshot is adapted; the next look decides how to start
 	SetAside       Verdict = "set-aside"        // the state of a removed peer; the next look decides how to start
 	WaitLostVolume Verdict = "wait-lost-volume" // the cluster still expects shards on the volume, which is empty
 	WaitOldVolume  Verdict = "wait-old-volume"  // the volume is an old copy, or belongs to another peer
+	WaitClone      Verdict = "wait-clone"       // the volume belongs to another release, which its server would contact
+	WaitRestore    Verdict = "wait-restore"     // a volume from a snapshot does not fit its set, or the release has too few pods
+	WaitRetired    Verdict = "wait-retired"     // the peer of the volume is replaced, and the claim is about to be deleted
 	WaitEmptied    Verdict = "wait-emptied"     // the volume is empty, a cluster was formed on it, and no peer answers
 	WaitPeers      Verdict = "wait-peers"       // a cluster exists, and the pod cannot join it now
 	WaitSurvivor   Verdict = "wait-survivor"    // a person gave up the peer on the volume, and its cluster does not know yet
@@ -35,6 +39,9 @@ const (
 
 // Waits reports whether the verdict starts nothing.
 func (v Verdict) Waits() bool { return strings.HasPrefix(string(v), "wait-") }
+
+// prepares reports whether the verdict only changes the volume, so that another one follows.
+func (v Verdict) prepares() bool { return v == SetAside || v == Restore }
 
 // Decision is a verdict with its consequences.
 type Decision struct {

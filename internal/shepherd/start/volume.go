@@ -17,13 +17,16 @@ import (
 
 // Names on the data volume. The server does not use the directory. The chart puts the audit log into auditDir.
 const (
-	directory    = ".shepherd"
-	startsFile   = "starts"
-	foundingFile = "founding"
-	survivedFile = "survived"
-	asideDir     = "set-aside"
-	auditDir     = "audit"
-	raftFile     = "raft_state.json"
+	directory      = ".shepherd"
+	startsFile     = "starts"
+	foundingFile   = "founding"
+	survivedFile   = "survived"
+	restoredFile   = "restored"
+	asideDir       = "set-aside"
+	auditDir       = "audit"
+	raftFile       = "raft_state.json"
+	raftLogDir     = "collections_meta_wal"
+	collectionsDir = "collections"
 )
 
 // Volume is the content of a data volume that matters to a start.
@@ -36,6 +39,8 @@ type Volume struct {
 	// Survived is the last decision by which the peer on the volume became the only voter, as kube.Survivor.Asked; 0 if
 	// there is none.
 	Survived int64
+	// Restored is the last restore for which the volume was adapted, as kube.Restored.ID; empty if there is none.
+	Restored string
 	// Leftover is true if there is no state, but something that a join must not find: collections, or the beginning
 	// of another cluster. LeftoverPeer is its peer id, 0 if there is none. Beginner is true if a founder can continue
 	// from it.
@@ -49,6 +54,8 @@ type State struct {
 	// Exists is false also for a file with term 0: a join that was refused or interrupted leaves one behind.
 	Exists bool
 	Peer   clusterapi.PeerID
+	// Term and Commit are those of its consensus.
+	Term, Commit uint64
 	// URI is the address that the peer last stored for itself; empty if there is none.
 	URI string
 	// Known has the peers of its cluster as it last knew them, including itself.
@@ -73,12 +80,18 @@ func ReadVolume(storage string) (Volume, error) {
 		return v, err
 	}
 	v.Survived = int64(survived)
-	collections, err := os.ReadDir(filepath.Join(storage, "collections"))
+	restored, err := os.ReadFile(filepath.Join(storage, directory, restoredFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return v, fmt.Errorf("reading the last restore on the volume: %w", err)
+	}
+	v.Restored = strings.TrimSpace(string(restored))
+	collections, err := os.ReadDir(filepath.Join(storage, collectionsDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return v, fmt.Errorf("reading the collections on the volume: %w", err)
 	}
 	if raft != nil && raft.State.HardState.Term > 0 {
-		v.State = State{Exists: true, Peer: raft.Peer, URI: trimmed(raft.Addresses[raft.Peer]), Known: raft.Addresses}
+		hard := raft.State.HardState
+		v.State = State{Exists: true, Peer: raft.Peer, Term: hard.Term, Commit: hard.Commit, URI: trimmed(raft.Addresses[raft.Peer]), Known: raft.Addresses}
 		return v, nil
 	}
 	v.Leftover = len(collections) > 0
@@ -96,7 +109,8 @@ func ReadVolume(storage string) (Volume, error) {
 type raftState struct {
 	State struct {
 		HardState struct {
-			Term uint64 `json:"term"`
+			Term   uint64 `json:"term"`
+			Commit uint64 `json:"commit"`
 		} `json:"hard_state"`
 		ConfState struct {
 			Voters []clusterapi.PeerID `json:"voters"`

@@ -83,6 +83,29 @@ NEXT
 `, status(f, p).Text())
 }
 
+func TestStatusOfVolumesThatGrow(t *testing.T) {
+	t.Parallel()
+	const gib = 1 << 30
+	f, p := settled(3)
+	f.StatefulSet.Templates[0] = kube.Template{Name: kube.DataTemplate, Size: 20 * gib}
+	for ordinal := range 4 { // the last pod was scaled away
+		f.Volumes = append(f.Volumes, kube.Volume{
+			Claim: "qdrant-storage-" + pod(ordinal), Template: kube.DataTemplate, Ordinal: ordinal, Class: "fast", Bound: "a", Requested: 20 * gib, Capacity: 10 * gib,
+		})
+	}
+	f.Volumes[0].Capacity, f.Volumes[2].ResizePending = 20*gib, p.At
+	f.Claims[0].Size, f.Claims[0].Free = 20*gib, 16*gib
+	f.Claims[1].Size, f.Claims[1].Free = 10*gib, 6*gib
+
+	assert.Contains(t, status(f, p).Text(), `
+CLAIM               CLASS  SIZE    USED     PENDING
+qdrant-storage-q-0  fast   20 GiB  4.0 GiB  -
+qdrant-storage-q-1  fast   10 GiB  4.0 GiB  grows to 20Gi
+qdrant-storage-q-2  fast   10 GiB  ?        waits for its file system to grow to 20Gi
+
+`)
+}
+
 func TestStatusOfAClusterThatShrinks(t *testing.T) {
 	t.Parallel()
 	f, p := settled(4)

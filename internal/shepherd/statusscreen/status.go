@@ -26,6 +26,9 @@ type Status struct {
 	Peers       []Peer       `json:"peers"`
 	Collections []Collection `json:"collections"`
 	Transfers   []Transfer   `json:"transfers"`
+	Volumes     []Volume     `json:"volumes"`
+	// VolumeSnapshots is a sentence about the sets of volume snapshots; it is empty if the release takes none.
+	VolumeSnapshots string `json:"volumeSnapshots,omitempty"`
 	// Permit is the pod that holds the stop permit.
 	Permit string `json:"stopPermit,omitempty"`
 	// Held is why nothing would be changed now.
@@ -74,6 +77,17 @@ type Transfer struct {
 	Comment string `json:"comment,omitempty"`
 }
 
+// Volume is the volume of a claim. Sizes are in bytes.
+type Volume struct {
+	Claim string `json:"claim"`
+	Class string `json:"class,omitempty"`
+	Size  int64  `json:"size"`
+	// Used is -1 if it is unknown. Only data volumes are measured.
+	Used int64 `json:"used"`
+	// Pending says how the volume differs from its claim template.
+	Pending string `json:"pending,omitempty"`
+}
+
 // Move is a change that would be made.
 type Move struct {
 	Kind  plan.Kind `json:"kind"`
@@ -100,6 +114,7 @@ func MakeStatus(name, permit string, f tend.Facts, p topology.Picture, o tend.Ou
 		Peers:       peers(f, p, o.Goal),
 		Collections: collections(p),
 		Transfers:   transfers(p),
+		Volumes:     volumes(f),
 		Versions:    versions(p),
 		Held:        o.Held,
 		Next:        moves(p, o.Plan.Moves),
@@ -297,6 +312,29 @@ func transfers(p topology.Picture) []Transfer {
 				})
 			}
 		}
+	}
+	return list
+}
+
+// volumes leaves out the claims of pods that were scaled away.
+func volumes(f tend.Facts) []Volume {
+	used := map[string]int64{}
+	for _, claim := range f.Claims {
+		if claim.Size > 0 {
+			used[claim.Name] = claim.Size - claim.Free
+		}
+	}
+	list := []Volume{}
+	for _, v := range f.Volumes {
+		if v.Ordinal >= f.StatefulSet.Replicas {
+			continue
+		}
+		volume := Volume{Claim: v.Claim, Class: v.Class, Size: v.Capacity, Used: -1}
+		if bytes, measured := used[v.Claim]; measured {
+			volume.Used = bytes
+		}
+		volume.Pending, _ = f.Pending(v)
+		list = append(list, volume)
 	}
 	return list
 }

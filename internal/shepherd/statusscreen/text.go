@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 )
 
@@ -37,7 +38,11 @@ func (s Status) Text() string {
 	if s.Permit != "" {
 		fmt.Fprintf(out, "%s holds the stop permit\n", s.Permit)
 	}
+	if s.VolumeSnapshots != "" {
+		fmt.Fprintln(out, s.VolumeSnapshots)
+	}
 	s.peers(out)
+	s.volumes(out)
 	s.collections(out)
 	if len(s.Transfers) > 0 {
 		fmt.Fprintln(out, "\nTRANSFERS")
@@ -74,6 +79,23 @@ func (s Status) peers(out *strings.Builder) {
 		rows = append(rows, []string{cmp.Or(p.Pod, "-"), id, p.State, cmp.Or(p.Zone, "-"), fmt.Sprint(p.Replicas), points, bytes})
 	}
 	table(out, rows)
+}
+
+// volumes shows the data volumes, and the others while something is pending.
+func (s Status) volumes(out *strings.Builder) {
+	rows := [][]string{{"CLAIM", "CLASS", "SIZE", "USED", "PENDING"}}
+	for _, v := range s.Volumes {
+		used := "?"
+		if v.Used >= 0 {
+			used = Size(v.Used)
+		}
+		if v.Pending != "" || strings.HasPrefix(v.Claim, kube.DataTemplate) {
+			rows = append(rows, []string{v.Claim, cmp.Or(v.Class, "-"), Size(v.Size), used, cmp.Or(v.Pending, "-")})
+		}
+	}
+	if len(rows) > 1 {
+		table(out, rows)
+	}
 }
 
 func (s Status) collections(out *strings.Builder) {

@@ -18,6 +18,13 @@ type Facts struct {
 	// Claims are the claims whose annotations can be read; Unreadable are the others. What depends on the annotations
 	// of an unreadable claim is unknown, so nothing is done about its ordinal that needs them.
 	Claims, Unreadable []kube.Claim
+	// Volumes are those of all claims, not only of the data claims.
+	Volumes []kube.Volume
+	// Replacement is nil unless a peer is to be replaced.
+	Replacement *Replacement
+	// Stranded may be a pod whose node is lost. NoNode says why that node could not be read.
+	Stranded Stranded
+	NoNode   string
 	// GivenUp are the shards whose loss a person has accepted, and Overwrite those of them of which also copies that a
 	// peer could not load are given up; Unread are the invalid lines of the first list.
 	GivenUp, Overwrite map[plan.ShardName]bool
@@ -37,7 +44,7 @@ type Facts struct {
 	// Relieve are the peers that have been over their quotas for long, Filled those that were a short while ago. This
 	// process knows them too.
 	Relieve, Filled map[clusterapi.PeerID]bool
-	// Copying is true while a backup or a restore runs.
+	// Copying is true while a backup, a restore or a volume snapshot runs.
 	Copying bool
 	// Speed is how many bytes of a shard a transfer moves in a second, as this process has seen; 0 if it has seen none.
 	Speed float64
@@ -72,6 +79,12 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 			f.Claims = append(f.Claims, claim)
 		}
 	}
+	if f.Volumes, err = k.Volumes(ctx); err != nil {
+		return f, fmt.Errorf("reading the volumes: %w", err)
+	}
+	if f.Stranded, err = stranded(ctx, k, f); err != nil {
+		f.NoNode = err.Error()
+	}
 	state, err := store.State(ctx)
 	if err != nil {
 		f.NoState = err.Error()
@@ -80,6 +93,7 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 	f.GivenUp, f.Unread = ParseLosses(state[KeyAcceptLoss])
 	f.Overwrite, _ = ParseLosses(state[KeyAcceptOverwrite])
 	f.Scale = ParseScale(state[KeyScale])
+	f.Replacement = ParseReplacement(state[KeyReplace])
 	f.Made = ParseMade(state[KeyMade])
 	return f, nil
 }
@@ -121,6 +135,16 @@ func (f Facts) claim(ordinal int) (kube.Claim, bool) {
 		}
 	}
 	return kube.Claim{}, false
+}
+
+// dataVolume returns the volume of the data claim of an ordinal.
+func (f Facts) dataVolume(ordinal int) (kube.Volume, bool) {
+	for _, v := range f.Volumes {
+		if v.Ordinal == ordinal && v.Template == kube.DataTemplate {
+			return v, true
+		}
+	}
+	return kube.Volume{}, false
 }
 
 // unreadable returns why the annotations of an ordinal's claim cannot be read, or "".

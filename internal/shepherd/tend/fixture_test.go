@@ -55,13 +55,17 @@ type fixture struct {
 	set     kube.StatefulSet
 	pods    map[int]kube.Pod
 	claims  map[int]kube.Claim
+	volumes []kube.Volume
+	nodes   map[int]kube.Node // of local volumes, by ordinal
 	state   map[string]string
 	wish    int // of the autoscaler
 	events  []string
 	log     strings.Builder
 	away    error
-	changes int
-	looks   int
+	// lingering keeps a deleted pod until the test ends it.
+	lingering bool
+	changes   int
+	looks     int
 }
 
 // newFixture has n pods, each with a running server and a marked claim.
@@ -73,7 +77,7 @@ func newFixture(t *testing.T, n int, options qdranttest.Options) *fixture {
 	w := &fixture{
 		t: t, cluster: qdranttest.Start(t, n, options), registry: prometheus.NewRegistry(),
 		set:  kube.StatefulSet{UID: "set", Replicas: n},
-		pods: map[int]kube.Pod{}, claims: map[int]kube.Claim{}, state: map[string]string{},
+		pods: map[int]kube.Pod{}, claims: map[int]kube.Claim{}, state: map[string]string{}, nodes: map[int]kube.Node{},
 	}
 	for _, s := range w.cluster.Servers() {
 		w.appear(s)
@@ -211,6 +215,8 @@ func (w *fixture) AnnotateClaim(_ context.Context, ordinal int, annotations map[
 			claim.Peer = id
 		case kube.AnnotationDrained:
 			claim.Drained = id
+		case kube.AnnotationRetired:
+			claim.Retired = id
 		case kube.AnnotationVersion:
 			claim.Version = serverversion.Parse(*value)
 		default:
@@ -222,12 +228,19 @@ func (w *fixture) AnnotateClaim(_ context.Context, ordinal int, annotations map[
 }
 
 func (w *fixture) DeletePod(_ context.Context, name, uid string) error {
+	return w.deletePod(name, uid, true)
+}
+
+func (w *fixture) deletePod(name, uid string, gracefully bool) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for ordinal, pod := range w.pods {
 		if pod.Name == name && pod.UID == uid {
 			w.changes++
 			delete(w.pods, ordinal)
+			if pod.Deleting = true; gracefully && w.lingering {
+				w.pods[ordinal] = pod
+			}
 			return nil
 		}
 	}

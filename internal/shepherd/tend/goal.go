@@ -42,6 +42,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 		staying = ahead
 		notes = append(notes, Note{Reason: Scaling, Text: fmt.Sprintf("the autoscaler wants %d pods: the pods that leave are drained first, the highest first, and run until then", f.Wish)})
 	}
+	replacement := nextStep(f, p, s)
 	for _, m := range p.Members {
 		switch {
 		case givenUp[m.ID] && !m.Answers && p.Joined(m.ID):
@@ -49,6 +50,8 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 		case !p.Joined(m.ID) || m.Ordinal < 0:
 		case m.Ordinal >= f.StatefulSet.Replicas:
 			w.Leaving[m.ID] = true
+		case f.Replacement != nil && f.Replacement.Peer == m.ID:
+			replacement.enter(w, m.ID)
 		case m.Ordinal >= staying:
 			w.Leaving[m.ID], w.Running[m.ID] = true, true
 		case f.VolumeLost(m):
@@ -61,6 +64,8 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 			w.Targets[m.ID] = true
 		}
 	}
+	notes = append(notes, replacement.notes...)
+	notes = append(notes, blockedGrowth(f)...)
 	notes = append(notes, waitingPods(f, p.At)...)
 	notes = append(notes, majorityLost(f, p)...)
 	notes = append(notes, heldStops(f, p.At)...)
@@ -69,7 +74,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	notes = append(notes, mismatches(f, p)...)
 	notes = append(notes, unread(f)...)
 	notes = append(notes, ignoredLimits(p, s.Quotas)...)
-	return w, tasks(f, p, s), notes
+	return w, append(tasks(f, p, s), replacement.tasks...), notes
 }
 
 // stopping returns a sentence if the whole release is being deleted or scaled to 0, so that nothing is drained or
@@ -123,17 +128,8 @@ func (f Facts) VolumeLost(m topology.Member) bool {
 
 // replaceable reports whether a peer that lost its volume may be replaced, and returns the note for it.
 func replaceable(f Facts, p topology.Picture, s Settings, m topology.Member) (bool, Note) {
-	only := map[plan.ShardName]bool{}
-	for _, r := range p.Replicas(m.ID) {
-		name := plan.ShardName{Collection: r.Collection, Shard: r.Shard}
-		shard, _ := p.Shard(r.Collection, r.Shard)
-		if !p.WholeWithout(shard, m.ID) && !f.GivenUp[name] {
-			only[name] = true
-		}
-	}
-	names := shardNames(only)
-	switch {
-	case len(only) > 0:
+	switch names := onlyCopies(f, p, m); {
+	case len(names) > 0:
 		return false, Note{Reason: LostVolume, Subject: m.String() + " only copies", Text: fmt.Sprintf("%s lost its volume, and no other peer that answers has an Active copy of %s: "+
 			"restore the volume or those peers, or give the shards up with shepherd accept-loss %s", m, FirstNames(names, mostNames), strings.Join(names, " ")), Warning: true}
 	case !s.ReplaceLostVolumes:
@@ -142,6 +138,19 @@ func replaceable(f Facts, p topology.Picture, s Settings, m topology.Member) (bo
 	default:
 		return true, Note{Reason: LostVolume, Text: fmt.Sprintf("%s lost its volume and is being replaced", m), Warning: false}
 	}
+}
+
+// onlyCopies returns the names of the shards that need a member, without those that a person has given up.
+func onlyCopies(f Facts, p topology.Picture, m topology.Member) []string {
+	only := map[plan.ShardName]bool{}
+	for _, r := range p.Replicas(m.ID) {
+		name := plan.ShardName{Collection: r.Collection, Shard: r.Shard}
+		shard, _ := p.Shard(r.Collection, r.Shard)
+		if !p.WholeWithout(shard, m.ID) && !f.GivenUp[name] {
+			only[name] = true
+		}
+	}
+	return shardNames(only)
 }
 
 func zones(f Facts, p topology.Picture) map[clusterapi.PeerID]string {

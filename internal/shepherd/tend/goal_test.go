@@ -631,13 +631,13 @@ func TestLosses(t *testing.T) {
 func TestGuarding(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	assert.Equal(t, Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2}, Guarding(s.f, s.picture(), Settings{}))
+	assert.Equal(t, Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.picture(), Settings{}))
 	s = wellScene(3)
 	s.factor = 1
-	assert.Equal(t, Guard{1, true, "one peer is enough for all collections", 2}, Guarding(s.f, s.picture(), Settings{}))
+	assert.Equal(t, Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.picture(), Settings{}))
 	s = wellScene(3)
 	s.silence(1)
-	assert.Equal(t, Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3}, Guarding(s.f, s.picture(), Settings{}))
+	assert.Equal(t, Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.picture(), Settings{}))
 	s = wellScene(3)
 	s.silence(1)
 	s.silence(2)
@@ -646,7 +646,7 @@ func TestGuarding(t *testing.T) {
 	assert.Contains(t, guard.Reason, "the cluster cannot decide: ")
 	s = wellScene(3)
 	s.garble(1)
-	unknown := Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0}
+	unknown := Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0, ""}
 	assert.Equal(t, unknown, Guarding(s.f, s.picture(), Settings{}))
 	s.f.StatefulSet.Replicas = 1
 	assert.Equal(t, unknown, Guarding(s.f, s.picture(), Settings{}), "its pod leaves")

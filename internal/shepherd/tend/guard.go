@@ -12,7 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Guard holds what the admission policy checks when the StatefulSet is scaled down.
+// Guard holds what the admission policies check when the StatefulSet is scaled down, and when tend deletes a claim.
 type Guard struct {
 	// MinReplicas is the smallest number of peers that satisfies the replication factor of each collection.
 	MinReplicas int
@@ -22,6 +22,8 @@ type Guard struct {
 	// Drainable is the smallest number of pods to which the StatefulSet may be scaled now: see drainable. It is 0 if
 	// that is unknown.
 	Drainable int
+	// Deletable has the UIDs of the claims that tend may delete now, separated by spaces.
+	Deletable string
 }
 
 // reasonLimit keeps the sentence readable in the answer to a kubectl command.
@@ -47,12 +49,18 @@ func Guarding(f Facts, p topology.Picture, s Settings) Guard {
 		g.Reason = "the cluster cannot decide: " + why
 		return g
 	}
+	g.Deletable = deletable(f, p, s)
 	for _, claim := range f.Unreadable {
 		// A claim above the number of replicas without a pod is of no pod that could leave.
 		if _, running := f.pod(claim.Ordinal); running || claim.Ordinal < f.StatefulSet.Replicas {
 			g.Reason = "it is unknown which peer a claim belongs to: " + claim.Unreadable
 			return g
 		}
+	}
+	// Until the new peer has joined, the pods that stay would be fewer peers than they seem.
+	if f.Replacement != nil {
+		g.Reason = fmt.Sprintf("the peer of pod %s is being replaced", f.Replacement.Pod)
+		return g
 	}
 	whole, reasons := p.Whole()
 	g.Whole = whole
@@ -87,6 +95,10 @@ func (g Guard) write(data map[string]string) {
 	delete(data, KeyDrainable)
 	if g.Drainable > 0 {
 		data[KeyDrainable] = strconv.Itoa(g.Drainable)
+	}
+	delete(data, KeyDeletable)
+	if g.Deletable != "" {
+		data[KeyDeletable] = g.Deletable
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -104,7 +105,7 @@ func (m *metrics) show(f Facts, p topology.Picture, o Outlook, seen map[transfer
 	m.forced.Reset()
 	for _, claim := range f.Claims {
 		if stop := claim.Forced; !stop.At.IsZero() {
-			m.forced.WithLabelValues(strings.TrimPrefix(claim.Name, "qdrant-storage-"), stop.Reason).Set(float64(stop.At.Unix()))
+			m.forced.WithLabelValues(strings.TrimPrefix(claim.Name, kube.DataTemplate+"-"), stop.Reason).Set(float64(stop.At.Unix()))
 		}
 	}
 	m.peers.Reset()

@@ -48,6 +48,10 @@ const (
 	ScaleBlocked    = "ScaleBlocked"
 	LimitIgnored    = "LimitIgnored"
 	PeerFull        = "PeerFull"
+	Replacing       = "Replacing"
+	ReplaceBlocked  = "ReplaceBlocked"
+	LostNode        = "LostNode"
+	GrowthBlocked   = "GrowthBlocked"
 )
 
 // slowStart is how long a start may wait for others before it is reported: a pod may have to pull images and wait for
@@ -55,7 +59,7 @@ const (
 const slowStart = 5 * time.Minute
 
 // needPeople are the verdicts that never end by themselves.
-var needPeople = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey}
+var needPeople = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey, start.WaitClone, start.WaitRestore}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.
 func waitingPods(f Facts, now time.Time) []Note {
@@ -206,6 +210,9 @@ func unread(f Facts) []Note {
 	}
 	if f.NoWish != "" {
 		notes = append(notes, Note{Reason: Unreadable, Subject: "autoscaler", Text: f.NoWish + "; no pod is drained for it, and nothing is balanced", Warning: true})
+	}
+	if f.NoNode != "" {
+		notes = append(notes, Note{Reason: Unreadable, Subject: "node", Text: f.NoNode + "; no node counts as lost", Warning: true})
 	}
 	if len(f.Unread) > 0 {
 		notes = append(notes, Note{Reason: AcceptLossLines, Text: "acceptLoss has lines that are not of the form COLLECTION/SHARD: " + strings.Join(f.Unread, ", "), Warning: true})

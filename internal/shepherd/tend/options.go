@@ -31,6 +31,15 @@ type Kubernetes interface {
 	AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error
 	// DeletePod deletes the pod only if it still has the uid.
 	DeletePod(ctx context.Context, name, uid string) error
+	ForceDeletePod(ctx context.Context, name, uid string) error
+	// Volumes returns the volumes of all claims. LocalNode returns the node of one that is local; zero for others, and if
+	// that is not asked for.
+	Volumes(ctx context.Context) ([]kube.Volume, error)
+	LocalNode(ctx context.Context, v kube.Volume) (kube.Node, error)
+	// Grow raises the request of a claim to a size in bytes.
+	Grow(ctx context.Context, v kube.Volume, size int64) error
+	// DeleteClaim deletes the claim only if it still has the UID.
+	DeleteClaim(ctx context.Context, v kube.Volume) error
 	// Scale changes the number of pods of the StatefulSet, if it still is from.
 	Scale(ctx context.Context, from, to int) error
 }
@@ -59,6 +68,14 @@ type Settings struct {
 	// Limit is the number of transfers that may be in progress at the same time; values below 1 count as 1.
 	Limit              int
 	ReplaceLostVolumes bool
+	// DeleteClaims allows replacements. LostNodeAfter is how long the node of a local volume must be away until its peer is
+	// replaced without a person; 0 means never.
+	DeleteClaims  bool
+	LostNodeAfter time.Duration
+	// Grow says whether claims grow to the sizes of their templates. ResizeRestartAfter is how long a file system may take
+	// to follow before its pod is restarted.
+	Grow               bool
+	ResizeRestartAfter time.Duration
 	// Untouched are collections that balancing does not move.
 	Untouched []string
 	// DropSurplus says whether to drop all replicas beyond the replication factor, not only those that shepherd made.
@@ -86,7 +103,7 @@ type Options struct {
 	// Leading reports whether this process still holds the leader's Lease; it is called before each change. It is nil
 	// without a Lease.
 	Leading func() bool
-	// Copying reports whether a backup or a restore runs, during which shards are not balanced. It may be nil.
+	// Copying reports whether a backup, a restore or a volume snapshot runs, during which shards are not balanced. It may be nil.
 	Copying func() bool
 	// Interval is the time between two observations (3 s); Fast is the time while a move of this process is in
 	// progress (0.2 s).
@@ -105,18 +122,22 @@ type Options struct {
 	Log   *slog.Logger
 }
 
-// Keys of the ConfigMap. The guard reads the first four. People write the others by commands, and tend removes what is
+// Keys of the ConfigMap. The guard reads the first five. People write the others by commands, and tend removes what is
 // settled.
 const (
 	KeyMinReplicas = "minReplicas"
 	KeyWhole       = "whole"
 	KeyReason      = "reason"
 	KeyDrainable   = "drainable"
+	KeyDeletable   = "deletable"  // UIDs of claims, separated by spaces
 	KeyAcceptLoss  = "acceptLoss" // lines of COLLECTION/SHARD
 	// KeyAcceptOverwrite has those lines of KeyAcceptLoss of which a person also gave up the copies that a peer could
 	// not load.
 	KeyAcceptOverwrite = "acceptOverwrite"
-	KeyScale           = "scale" // FROM to TO: the numbers of pods before and after
+	KeyScale           = "scale"   // FROM to TO: the numbers of pods before and after
+	KeyReplace         = "replace" // a Replacement
+	// KeyUnattended has the times at which tend began replacements without a person in the last day, one a line.
+	KeyUnattended = "unattended"
 )
 
 // Defaults of Options.

@@ -11,8 +11,7 @@ import (
 // renewals returns the task to replace one pod whose server uses a certificate that was renewed. The next one follows
 // when all servers run again.
 func renewals(f Facts, p topology.Picture) []Task {
-	waits := func(pod kube.Pod) bool { return !pod.Ready || pod.Deleting || pod.Starting }
-	if f.StatefulSet.Updating || !allThere(f, p) || slices.ContainsFunc(f.Pods, waits) {
+	if !restartable(f, p) {
 		return nil
 	}
 	for _, claim := range f.Claims {
@@ -22,4 +21,10 @@ func renewals(f Facts, p topology.Picture) []Task {
 		}
 	}
 	return nil
+}
+
+// restartable reports whether all servers run, so that one of them may be restarted.
+func restartable(f Facts, p topology.Picture) bool {
+	waits := func(pod kube.Pod) bool { return !pod.Ready || pod.Deleting || pod.Starting }
+	return !f.StatefulSet.Updating && allThere(f, p) && !slices.ContainsFunc(f.Pods, waits)
 }

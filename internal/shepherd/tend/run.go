@@ -119,6 +119,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	}
 	p = facts.WithoutLostVoters(p)
 	facts.Wish = l.wish.last(facts.Wish, time.Now())
+	facts.Stranded = facts.Stranded.after(l.facts.Stranded, time.Now())
 	facts.Avoid, facts.Arrived, facts.Speed = l.targets.avoid(time.Now()), l.volumes.arrived(facts, p), l.speed
 	facts.Copying = l.o.Copying != nil && l.o.Copying()
 	l.fullness.look(p)
@@ -147,6 +148,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	guarded := facts
 	guarded.StatefulSet.Paused = guarded.StatefulSet.Paused || l.o.DryRun // in both cases nobody would drain a pod
 	l.keepGuard(ctx, Guarding(guarded, p, l.o.Settings), p.At)
+	l.grow(ctx)
 	if l.o.DryRun {
 		l.recordPlan(ctx, o)
 		return l.o.Interval
@@ -430,8 +432,16 @@ func (l *loop) do(ctx context.Context, p topology.Picture, task Task) error {
 	switch {
 	case task.Annotate != nil:
 		return l.o.Kubernetes.AnnotateClaim(ctx, task.Ordinal, task.Annotate)
+	case task.Force:
+		return l.o.Kubernetes.ForceDeletePod(ctx, task.Delete.Name, task.Delete.UID)
 	case task.Delete.Name != "":
 		return l.o.Kubernetes.DeletePod(ctx, task.Delete.Name, task.Delete.UID)
+	case task.DeleteClaims != nil:
+		return l.deleteClaims(ctx, task.DeleteClaims)
+	case task.Replace != nil:
+		return l.o.Store.UpdateState(ctx, func(data map[string]string) { task.Replace.Store(data, time.Now()) })
+	case task.Replaced != nil:
+		return l.o.Store.UpdateState(ctx, task.Replaced.Forget)
 	case task.Scale != ScaleRequest{}:
 		return l.scale(ctx, task.Scale)
 	case task.Scaled != ScaleRequest{}:
@@ -455,6 +465,12 @@ func taskReason(task Task) string {
 		return "ClaimMarked"
 	case task.Delete.Name != "":
 		return "PodRestarted"
+	case task.DeleteClaims != nil:
+		return "ClaimsDeleted"
+	case task.Replace != nil:
+		return "ReplacementStarted"
+	case task.Replaced != nil:
+		return "ReplacementEnded"
 	case task.Scale != ScaleRequest{}:
 		return "ScaledDown"
 	case task.Scaled != ScaleRequest{}:

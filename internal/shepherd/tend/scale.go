@@ -30,6 +30,9 @@ func scaleDown(f Facts, p topology.Picture) (bool, []Note) {
 	if f.Scale.To == 0 || f.StatefulSet.Replicas != f.Scale.From {
 		return false, nil
 	}
+	if f.Replacement != nil {
+		return false, []Note{{Reason: Scaling, Text: fmt.Sprintf("scaling down from %s waits until the peer of pod %s is replaced", f.Scale, f.Replacement.Pod)}}
+	}
 	if least, _ := MinReplicas(p); f.Scale.To < least {
 		return false, []Note{{Reason: ScaleBlocked, Warning: true, Text: fmt.Sprintf(
 			"not scaling down from %s: a collection has a replication factor of %d, which needs as many peers; cancel it with shepherd scale --cancel, or lower the factor",
@@ -66,7 +69,7 @@ func (w *wish) last(seen int, now time.Time) int {
 func drainAhead(f Facts, p topology.Picture) int {
 	now := f.StatefulSet.Replicas
 	least, _ := MinReplicas(p)
-	if f.Wish == 0 || max(f.Wish, least) >= now {
+	if f.Wish == 0 || max(f.Wish, least) >= now || f.Replacement != nil {
 		return now
 	}
 	for now--; now > max(f.Wish, least); now-- {

@@ -211,6 +211,10 @@ func (s still) Pods(context.Context) ([]kube.Pod, error) {
 
 func (still) Wish(context.Context) (int, error) { return 0, nil }
 
+func (still) Volumes(context.Context) ([]kube.Volume, error) { return nil, nil }
+
+func (still) LocalNode(context.Context, kube.Volume) (kube.Node, error) { return kube.Node{}, nil }
+
 func (s still) Claims(context.Context, int) ([]kube.Claim, error) {
 	var claims []kube.Claim
 	for ordinal := range s.pods {

@@ -18,19 +18,24 @@ const (
 	crashAge      = 5 * time.Minute
 )
 
-// Task is a change in Kubernetes, or of the quotas. Exactly one of Annotate, Delete, Forget, Scale, Scaled and Quotas
-// is set.
+// Task is a change in Kubernetes, or of the quotas. Exactly one of Annotate, Delete, DeleteClaims, Forget, Scale, Scaled,
+// Replace, Replaced and Quotas is set.
 type Task struct {
 	// Annotate has annotations for the claim of an ordinal; a nil value removes one.
 	Annotate map[string]*string
 	Ordinal  int
-	// Delete is a pod to delete.
+	// Delete is a pod to delete; with Force, without waiting for its kubelet.
 	Delete kube.Pod
+	Force  bool
+	// DeleteClaims are the volumes whose claims to delete.
+	DeleteClaims []kube.Volume
 	// Forget has shards to remove from the list of accepted losses.
 	Forget map[plan.ShardName]bool
 	// Scale is a request to lower the number of pods, which is carried out now. Scaled is one that is done or obsolete,
 	// and is removed.
 	Scale, Scaled ScaleRequest
+	// Replace is a request to store, Replaced one to remove.
+	Replace, Replaced *Replacement
 	// Quotas are the quotas that all servers are to have.
 	Quotas *clusterapi.Quotas
 	// Text says what is done and why; it begins with a verb in its -ing form.
@@ -49,7 +54,7 @@ func tasks(f Facts, p topology.Picture, s Settings) []Task {
 		return nil
 	}
 	list := append(marks(f, p), drained(f, p)...)
-	if stale := append(staleStarts(f, p), renewals(f, p)...); len(stale) > 0 {
+	if stale := slices.Concat(staleStarts(f, p), renewals(f, p), resizes(f, p, s)); len(stale) > 0 {
 		list = append(list, stale[0])
 	}
 	list = append(list, scaleTasks(f, p)...)

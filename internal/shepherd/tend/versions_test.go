@@ -17,14 +17,20 @@ import (
 func TestWhatOtherVersionsRead(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{
-		kube.AnnotationPeer:          "qdrant-shepherd.io/peer-id",
-		kube.AnnotationDrained:       "qdrant-shepherd.io/drained",
-		kube.AnnotationStarts:        "qdrant-shepherd.io/starts",
-		kube.AnnotationVerdict:       "qdrant-shepherd.io/verdict",
-		kube.AnnotationVerdictPod:    "qdrant-shepherd.io/verdict-pod",
-		kube.AnnotationSurvivor:      "qdrant-shepherd.io/survivor",
-		kube.AnnotationSurvived:      "qdrant-shepherd.io/survived",
-		kube.AnnotationVersion:       "qdrant-shepherd.io/version",
+		kube.AnnotationPeer:       "qdrant-shepherd.io/peer-id",
+		kube.AnnotationDrained:    "qdrant-shepherd.io/drained",
+		kube.AnnotationStarts:     "qdrant-shepherd.io/starts",
+		kube.AnnotationVerdict:    "qdrant-shepherd.io/verdict",
+		kube.AnnotationVerdictPod: "qdrant-shepherd.io/verdict-pod",
+		kube.AnnotationSurvivor:   "qdrant-shepherd.io/survivor",
+		kube.AnnotationSurvived:   "qdrant-shepherd.io/survived",
+		kube.AnnotationVersion:    "qdrant-shepherd.io/version",
+		kube.AnnotationRetired:    "qdrant-shepherd.io/retired",
+		kube.AnnotationRestored:   "qdrant-shepherd.io/restored",
+		KeyReplace:                "replace",
+		KeyUnattended:             "unattended",
+		Replacement{"q-1", 1, 12, []string{"a"}, true}.String():                                       `{"pod":"q-1","ordinal":1,"peer":12,"claims":["a"],"unattended":true}`,
+		kube.Restored{ID: "a", Set: "s", Term: 2, Commit: 3, Peers: []clusterapi.PeerID{12}}.String(): `{"id":"a","set":"s","term":2,"commit":3,"peers":[12]}`,
 		kube.AnnotationPaused:        "qdrant-shepherd.io/paused",
 		kube.PeerText(4404843217):    "4404843217",
 		kube.PeerText(kube.Founding): "founding",
@@ -42,8 +48,8 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		assert.Equal(t, want, name)
 	}
 	data := map[string]string{"another": "version's"}
-	Guard{2, true, "so it is", 3}.write(data)
-	assert.Equal(t, map[string]string{"another": "version's", "minReplicas": "2", "whole": "true", "reason": "so it is", "drainable": "3"}, data)
+	Guard{2, true, "so it is", 3, "a b"}.write(data)
+	assert.Equal(t, map[string]string{"another": "version's", "minReplicas": "2", "whole": "true", "reason": "so it is", "drainable": "3", "deletable": "a b"}, data)
 	assert.Equal(t, "qdrant-storage-q-3", kube.Names{StatefulSet: "q"}.Claim(3))
 }
 

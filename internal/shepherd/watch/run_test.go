@@ -810,6 +810,25 @@ func TestLoopThatHangs(t *testing.T) {
 	})
 }
 
+func TestSync(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newSidecar(t, newCluster(t, 1), newAPIServer(1), 0)
+		p.end()
+		sync := func() *httptest.ResponseRecorder {
+			recorder := httptest.NewRecorder()
+			p.web.ServeHTTP(recorder, httptest.NewRequestWithContext(t.Context(), http.MethodPost, SyncPath, nil))
+			return recorder
+		}
+		assert.Equal(t, http.StatusOK, sync().Code)
+
+		require.NoError(t, os.RemoveAll(p.options.Storage))
+		failed := sync()
+		assert.Equal(t, http.StatusInternalServerError, failed.Code)
+		assert.Contains(t, failed.Body.String(), "syncing the data volume: ")
+	})
+}
+
 // TestServerThatRefusesTheKeyLives: it stays in the Service, and its stop waits for a while and for its turn.
 func TestServerThatRefusesTheKeyLives(t *testing.T) {
 	t.Parallel()

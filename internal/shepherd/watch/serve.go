@@ -17,6 +17,10 @@ import (
 // being killed.
 const shutdownTime = 2 * time.Second
 
+// SyncPath is where the sidecar writes all changes of the data volume to its device. The server acknowledges a write before
+// it syncs its log (lib/wal/src/segment.rs), so a snapshot of the device could lack the writes of the last seconds.
+const SyncPath = "/sync"
+
 // servers are the two listeners.
 type servers struct {
 	list   []*http.Server
@@ -52,6 +56,13 @@ func (w *watcher) handler() http.Handler {
 			return
 		}
 		answer(response, http.StatusOK, v.Why)
+	})
+	mux.HandleFunc("POST "+SyncPath, func(response http.ResponseWriter, _ *http.Request) {
+		if err := syncVolume(w.options.Storage); err != nil {
+			answer(response, http.StatusInternalServerError, "syncing the data volume: "+err.Error())
+			return
+		}
+		answer(response, http.StatusOK, "the data volume is synced")
 	})
 	return mux
 }

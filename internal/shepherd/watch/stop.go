@@ -101,6 +101,9 @@ func MayStop(c StopCase) StopVerdict {
 	if v, over := c.deadline(); over {
 		return v
 	}
+	if c.APIAway == 0 && c.orphaned() && c.Held < c.Limits.APIWait {
+		return hold(ForKubernetes, "the StatefulSet was deleted without its pods; waiting up to %s for the next one", c.Limits.APIWait)
+	}
 	if c.APIAway == 0 {
 		if v, atOnce := c.atOnce(); atOnce {
 			return v
@@ -111,6 +114,13 @@ func MayStop(c StopCase) StopVerdict {
 		return release(Overridden, "the annotation %s of the pod names the reason %s; it would be held: %s", kube.AnnotationStopNow, v.Reason, v.Why)
 	}
 	return v
+}
+
+// orphaned reports whether the StatefulSet was deleted without the pod. An upgrade does so for a moment, to change the
+// claim templates, and the release does not end.
+func (c StopCase) orphaned() bool {
+	set := c.StatefulSet
+	return !set.NamespaceEnding && !c.Replaced && (set.Orphaning || set.Gone && c.OwnPod.UID != "" && c.OwnPod.OwnerUID == "")
 }
 
 // overridden reports whether a person no longer wants the stop to be held for this reason.
@@ -234,10 +244,15 @@ func (c StopCase) decide() StopVerdict {
 	}
 }
 
-// leaves reports whether the pod will not come back, according to the last answer of the API server. Each StatefulSet
+// leaves reports whether the peer will not come back, according to the last answer of the API server. Each StatefulSet
 // has a UID, so one without a UID has not been read.
 func (c StopCase) leaves() bool {
-	return c.StatefulSet.UID != "" && !c.Self.Single && c.Ordinal >= c.StatefulSet.Replicas
+	return c.StatefulSet.UID != "" && !c.Self.Single && (c.Ordinal >= c.StatefulSet.Replicas || c.retired())
+}
+
+// retired reports whether the peer is being replaced. A server that accepts no connections cannot help with its removal.
+func (c StopCase) retired() bool {
+	return c.Claim.Retired != 0 && c.Claim.Retired == c.Self.Peer && !c.Self.Down()
 }
 
 // peers returns the ids of this pod's peers: from its server, from its claim, and from other peers that list its
@@ -278,6 +293,9 @@ func (c StopCase) leave() StopVerdict {
 	}
 	if peer != 0 && c.Claim.Drained == peer {
 		return release(Drained, "peer %s was drained and removed", peer)
+	}
+	if c.Ordinal < c.StatefulSet.Replicas {
+		return hold(ForDrain, "peer %s is being replaced: waiting for shepherd tend to remove it from the cluster; to keep the peer, run shepherd replace --cancel", peer)
 	}
 	replicas := 0
 	for _, id := range c.peers() {

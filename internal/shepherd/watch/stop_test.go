@@ -31,6 +31,11 @@ func TestMayStop(t *testing.T) {
 			c.Claim = kube.Claim{Peer: id(ordinal), Ordinal: ordinal}
 		}
 	}
+	orphan := func(held time.Duration) edit {
+		return func(c *StopCase) {
+			c.StatefulSet, c.OwnPod.UID, c.OwnPod.OwnerUID, c.Held = kube.StatefulSet{Gone: true}, "p", "", held
+		}
+	}
 	stopNow := func(reasons ...string) edit { return func(c *StopCase) { c.OwnPod.StopNow = reasons } }
 	permitted := func(c *StopCase) { c.Permitted = true }
 	for _, c := range []struct {
@@ -59,6 +64,11 @@ func TestMayStop(t *testing.T) {
 		{name: "StatefulSet deleted", edits: []edit{func(c *StopCase) { c.StatefulSet.Deleting, c.Held = true, 0 }}, release: true, reason: Gone},
 		{name: "StatefulSet replaced", edits: []edit{func(c *StopCase) { c.StatefulSet.UID, c.Held = "s2", 0 }}, release: true, reason: Gone},
 		{name: "orphan that is adopted later", edits: []edit{func(c *StopCase) { c.OwnPod.OwnerUID = "" }}, permit: true, reason: ForPermit},
+		{name: "an upgrade deletes the StatefulSet without its pods", edits: []edit{func(c *StopCase) { c.StatefulSet.Deleting, c.StatefulSet.Orphaning, c.Held = true, true, 0 }}, reason: ForKubernetes},
+		{name: "and has yet to create the next one", edits: []edit{orphan(0)}, reason: ForKubernetes},
+		{name: "which does not come", edits: []edit{orphan(2 * time.Minute)}, release: true, reason: Gone},
+		{name: "the peer is being replaced", edits: []edit{permitted, func(c *StopCase) { c.Claim.Retired = id(0) }}, reason: ForDrain},
+		{name: "an earlier peer was", edits: []edit{permitted, func(c *StopCase) { c.Claim.Retired = id(1) }}, release: true, reason: Permitted},
 		{name: "at 0 replicas", edits: []edit{func(c *StopCase) { c.StatefulSet.Replicas, c.Held = 0, 0 }}, release: true, reason: Gone},
 		{name: "a person makes it the only voter", edits: []edit{picture(newFixture(3).shard(0, active, active).down(1, 2)), func(c *StopCase) {
 			c.Claim.Survivor, c.Held = kube.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, 0

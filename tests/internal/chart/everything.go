@@ -65,7 +65,8 @@ gateway:
   grpcRoute: {enabled: true, parentRefs: [{name: gateway, namespace: gateways, sectionName: grpc}], hostnames: [grpc.example.org], annotations: {example.org/route: grpc}}
 shepherd: {enabled: true, image: {repository: example.org/shepherd, tag: everything}}
 rebalance: {method: snapshot, untouched: [archive], dropSurplus: true, readNodeZones: true}
-recovery: {replaceLostVolumes: true}
+recovery: {replaceLostVolumes: true, deleteClaims: true, replaceLostNodes: true}
+volumeSnapshots: {enabled: true, className: disks}
 guard: {enabled: true}
 auth: {existingSecret: qdrant-keys, revision: "1", enforceInternal: true}
 tls: {mode: strict, issuer: certManager, certManager: {issuerName: authority}, extraNames: [qdrant.example.org]}

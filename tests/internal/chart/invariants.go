@@ -164,7 +164,11 @@ func (f *findings) selectors(o Objects) {
 			f.podSelector(o, object, typed.Spec.Selector)
 		case *networkingv1.NetworkPolicy:
 			// Also one that comes and goes: a Job and a test pod need a way out.
-			if selected := selectedBy(o, &typed.Spec.PodSelector); len(selected) != 1 {
+			// Hooks of different events never run together, so they can share one.
+			selected := slices.DeleteFunc(selectedBy(o, &typed.Spec.PodSelector), func(w workload) bool {
+				return w.object.Typed.GetAnnotations()["helm.sh/hook"] == "pre-rollback"
+			})
+			if len(selected) != 1 {
 				f.addf(object, "its selector %s matches the pods of %d workloads, not of one", metav1.FormatLabelSelector(&typed.Spec.PodSelector), len(selected))
 			}
 		case *monitoringv1.ServiceMonitor:

@@ -59,8 +59,9 @@ func (f *findings) rules(o Objects, object Object, rules []rbacv1.PolicyRule) {
 		if slices.Contains(slices.Concat(rule.APIGroups, rule.Resources, rule.Verbs), "*") {
 			f.addf(object, "has a wildcard in its rule for %s", resources)
 		}
-		// Events are made by their author under a name that nobody knows before; a node is any that a pod is on.
-		free := slices.Equal(rule.Resources, []string{"events"}) || slices.Equal(rule.Resources, []string{"nodes"}) ||
+		// Events are made by their author under a name that nobody knows before; so are volume snapshots. A node or a
+		// volume is any that a pod has.
+		free := slices.Contains([]string{"events", "volumesnapshots", "nodes", "persistentvolumes"}, resources) ||
 			slices.Equal(rule.Resources, []string{"namespaces"}) && object.Kind == "Role" // its own
 		named := slices.ContainsFunc(rule.Verbs, func(verb string) bool { return !slices.Contains(unnamed, verb) })
 		if named && !free && len(rule.ResourceNames) == 0 {

@@ -50,8 +50,8 @@ var Projects = []Project{
 		Resources: []string{"grpcroutes", "httproutes"},
 	},
 	{
-		Group:  "snapshot.storage.k8s.io",
-		Module: "github.com/kubernetes-csi/external-snapshotter/client/v8", Version: "v8.7.0",
+		Group:     "snapshot.storage.k8s.io",
+		Module:    "github.com/kubernetes-csi/external-snapshotter/client/v8",
 		Directory: "config/crd",
 		Resources: []string{"volumesnapshotclasses", "volumesnapshots"},
 	},

@@ -381,6 +381,14 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_backup_failed", `, operation="verify"`, "1x90")},
 		silent: []string{tend("shepherd_backup_failed", `, operation="restore"`, "1x90"), tend("shepherd_backup_failed", `, operation="list"`, "0x10 1x5 0x70")},
 	},
+	"ShepherdVolumeSnapshotsTooOld": {
+		fires:  []string{tend("shepherd_volume_snapshot_newest_timestamp_seconds", "", "0x300") + tend("shepherd_volume_snapshot_objective_seconds", "", "600x300")},
+		silent: []string{tend("shepherd_volume_snapshot_newest_timestamp_seconds", "", "0+60x300") + tend("shepherd_volume_snapshot_objective_seconds", "", "600x300")},
+	},
+	"ShepherdVolumeSnapshotsFailed": {
+		fires:  []string{tend("shepherd_volume_snapshot_failed", `, operation="volumeSnapshotPrune"`, "1x90")},
+		silent: []string{tend("shepherd_volume_snapshot_failed", `, operation="list"`, "0x10 1x5 0x70")},
+	},
 	"QdrantProxyDown": {
 		fires: []string{
 			proxy("up", "", "0x90") + proxy("up", `, pod="other"`, "0x90"),

@@ -112,6 +112,8 @@ var samples = parse(map[string][]string{
 	"tls.clientDelay":                        {`2m`, `7d`},
 	"guard.enabled":                          {`false`},
 	"recovery.replaceLostVolumes":            {`false`},
+	"recovery.deleteClaims":                  {`false`},
+	"recovery.replaceLostNodes":              {`false`},
 	"proxy.only":                             {`false`},
 	"proxy.proxyProtocol":                    {`false`},
 	"quotas.enabled":                         {`true`},

@@ -22,6 +22,7 @@ Clients that can connect (networkPolicy.clients)
 
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
@@ -137,6 +138,14 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+      exit 1
+    fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
     # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
@@ -648,7 +657,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 52411ad634438bc9e71753c98849dec65a78fd65b3952cd0b8dfb3ff51a803d7
+        checksum/config: 8012fc8c76134ae618a0393255ef7e39adf26b1fc21f71dd1d52a3ae3e05274e
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -20,6 +20,7 @@ Protections that are off
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
   - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)

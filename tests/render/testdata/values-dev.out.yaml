@@ -23,6 +23,7 @@ Protections that are off
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
   - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
@@ -133,6 +134,14 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+      exit 1
+    fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
     # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
@@ -467,7 +476,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: e939286e9d3ee53be8547f523becc66630b96e9b7be38c3d7f0221c5e39bd5b1
+        checksum/config: 6017eaef951cd15458732fa4b1b594149c57d20f09080f1343909b044de04b39
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -22,6 +22,7 @@ Clients that can connect (networkPolicy.clients)
 
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - alerts (metrics.prometheusRule.enabled)
 
@@ -144,6 +145,14 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+      exit 1
+    fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
     # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
@@ -297,6 +306,491 @@ metadata:
 data:
   qdrant-test.q-qdrant.qdrant-overview.json: |
     THE CONTENT OF dashboards/qdrant-overview.json
+---
+# templates/growth-job.yaml
+---
+# Gives the StatefulSet the sizes and classes of this revision's claim templates, which Kubernetes does not let Helm change.
+# It fails if the claims cannot follow. It is the last hook, because claims that have grown cannot go back.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: "q-qdrant-upgrade"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-weight: "100"
+spec:
+  # shepherd repeats what can fail for a moment.
+  backoffLimit: 0
+  activeDeadlineSeconds: 600
+  template:
+    metadata:
+      labels:
+        app: qdrant-growth
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/name: qdrant-growth
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 3000
+        runAsGroup: 2000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: Never
+      serviceAccountName: "q-qdrant-growth"
+      # Once it has deleted the StatefulSet, it creates the next one also after a signal.
+      terminationGracePeriodSeconds: 130
+      containers:
+        - name: claim-templates
+          image: "qdrant-shepherd:dev"
+          imagePullPolicy: Never
+          args: [claim-templates]
+          env:
+            - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
+            - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:1Gi:,qdrant-snapshots:1Gi:"}
+            - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "false"}
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+      volumes:
+        - name: shepherd-token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3600}
+              - configMap:
+                  name: kube-root-ca.crt
+                  items: [{key: ca.crt, path: ca.crt}]
+              - downwardAPI:
+                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+---
+# Gives the StatefulSet the sizes and classes of this revision's claim templates, which Kubernetes does not let Helm change.
+# It fails if the claims cannot follow. It is the last hook, because claims that have grown cannot go back.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: "q-qdrant-rollback"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-weight: "100"
+spec:
+  # shepherd repeats what can fail for a moment.
+  backoffLimit: 0
+  activeDeadlineSeconds: 600
+  template:
+    metadata:
+      labels:
+        app: qdrant-growth
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/name: qdrant-growth
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 3000
+        runAsGroup: 2000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: Never
+      serviceAccountName: "q-qdrant-growth"
+      # Once it has deleted the StatefulSet, it creates the next one also after a signal.
+      terminationGracePeriodSeconds: 130
+      containers:
+        - name: claim-templates
+          image: "qdrant-shepherd:dev"
+          imagePullPolicy: Never
+          args: [claim-templates]
+          env:
+            - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
+            - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:1Gi:,qdrant-snapshots:1Gi:"}
+            - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "true"}
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+      volumes:
+        - name: shepherd-token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3600}
+              - configMap:
+                  name: kube-root-ca.crt
+                  items: [{key: ca.crt, path: ca.crt}]
+              - downwardAPI:
+                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+---
+# templates/growth-networkpolicy.yaml
+# The jobs only call the API server. In a namespace that denies everything else by default, they need this policy.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-growth
+      app.kubernetes.io/name: qdrant-growth
+      app.kubernetes.io/instance: "q"
+  # Nothing connects to it.
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - ports:
+        - {port: 443, protocol: TCP}
+        - {port: 6443, protocol: TCP}
+        - {port: 8443, protocol: TCP}
+        - {port: 16443, protocol: TCP}
+---
+# templates/growth-role.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["q-qdrant"]
+    verbs: [get, patch, delete]
+  # RBAC cannot limit `create` to a name.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [create]
+  # Of a Role, this is its own namespace alone.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods, persistentvolumeclaims, resourcequotas]
+    verbs: [list]
+  # For dry runs, which show whether a claim can grow.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      
+      - qdrant-storage-q-qdrant-0
+      - qdrant-storage-q-qdrant-1
+      - qdrant-storage-q-qdrant-2
+      - qdrant-storage-q-qdrant-3
+      - qdrant-storage-q-qdrant-4
+      - qdrant-storage-q-qdrant-5
+      - qdrant-storage-q-qdrant-6
+      - qdrant-storage-q-qdrant-7
+      - qdrant-storage-q-qdrant-8
+      - qdrant-storage-q-qdrant-9
+      - qdrant-storage-q-qdrant-10
+      - qdrant-storage-q-qdrant-11
+      - qdrant-storage-q-qdrant-12
+      - qdrant-storage-q-qdrant-13
+      - qdrant-storage-q-qdrant-14
+      - qdrant-storage-q-qdrant-15
+      - qdrant-storage-q-qdrant-16
+      - qdrant-storage-q-qdrant-17
+      - qdrant-storage-q-qdrant-18
+      - qdrant-storage-q-qdrant-19
+      - qdrant-storage-q-qdrant-20
+      - qdrant-storage-q-qdrant-21
+      - qdrant-storage-q-qdrant-22
+      - qdrant-storage-q-qdrant-23
+      - qdrant-storage-q-qdrant-24
+      - qdrant-storage-q-qdrant-25
+      - qdrant-storage-q-qdrant-26
+      - qdrant-storage-q-qdrant-27
+      - qdrant-storage-q-qdrant-28
+      - qdrant-storage-q-qdrant-29
+      - qdrant-storage-q-qdrant-30
+      - qdrant-storage-q-qdrant-31
+      - qdrant-storage-q-qdrant-32
+      - qdrant-storage-q-qdrant-33
+      - qdrant-storage-q-qdrant-34
+      - qdrant-storage-q-qdrant-35
+      - qdrant-storage-q-qdrant-36
+      - qdrant-storage-q-qdrant-37
+      - qdrant-storage-q-qdrant-38
+      - qdrant-storage-q-qdrant-39
+      - qdrant-storage-q-qdrant-40
+      - qdrant-storage-q-qdrant-41
+      - qdrant-storage-q-qdrant-42
+      - qdrant-storage-q-qdrant-43
+      - qdrant-storage-q-qdrant-44
+      - qdrant-storage-q-qdrant-45
+      - qdrant-storage-q-qdrant-46
+      - qdrant-storage-q-qdrant-47
+      - qdrant-storage-q-qdrant-48
+      - qdrant-storage-q-qdrant-49
+      - qdrant-storage-q-qdrant-50
+      - qdrant-storage-q-qdrant-51
+      - qdrant-storage-q-qdrant-52
+      - qdrant-storage-q-qdrant-53
+      - qdrant-storage-q-qdrant-54
+      - qdrant-storage-q-qdrant-55
+      - qdrant-storage-q-qdrant-56
+      - qdrant-storage-q-qdrant-57
+      - qdrant-storage-q-qdrant-58
+      - qdrant-storage-q-qdrant-59
+      - qdrant-storage-q-qdrant-60
+      - qdrant-storage-q-qdrant-61
+      - qdrant-storage-q-qdrant-62
+      - qdrant-storage-q-qdrant-63
+      - qdrant-storage-q-qdrant-64
+      - qdrant-storage-q-qdrant-65
+      - qdrant-storage-q-qdrant-66
+      - qdrant-storage-q-qdrant-67
+      - qdrant-storage-q-qdrant-68
+      - qdrant-storage-q-qdrant-69
+      - qdrant-storage-q-qdrant-70
+      - qdrant-storage-q-qdrant-71
+      - qdrant-storage-q-qdrant-72
+      - qdrant-storage-q-qdrant-73
+      - qdrant-storage-q-qdrant-74
+      - qdrant-storage-q-qdrant-75
+      - qdrant-storage-q-qdrant-76
+      - qdrant-storage-q-qdrant-77
+      - qdrant-storage-q-qdrant-78
+      - qdrant-storage-q-qdrant-79
+      - qdrant-storage-q-qdrant-80
+      - qdrant-storage-q-qdrant-81
+      - qdrant-storage-q-qdrant-82
+      - qdrant-storage-q-qdrant-83
+      - qdrant-storage-q-qdrant-84
+      - qdrant-storage-q-qdrant-85
+      - qdrant-storage-q-qdrant-86
+      - qdrant-storage-q-qdrant-87
+      - qdrant-storage-q-qdrant-88
+      - qdrant-storage-q-qdrant-89
+      - qdrant-storage-q-qdrant-90
+      - qdrant-storage-q-qdrant-91
+      - qdrant-storage-q-qdrant-92
+      - qdrant-storage-q-qdrant-93
+      - qdrant-storage-q-qdrant-94
+      - qdrant-storage-q-qdrant-95
+      - qdrant-storage-q-qdrant-96
+      - qdrant-storage-q-qdrant-97
+      - qdrant-storage-q-qdrant-98
+      - qdrant-storage-q-qdrant-99
+      - qdrant-snapshots-q-qdrant-0
+      - qdrant-snapshots-q-qdrant-1
+      - qdrant-snapshots-q-qdrant-2
+      - qdrant-snapshots-q-qdrant-3
+      - qdrant-snapshots-q-qdrant-4
+      - qdrant-snapshots-q-qdrant-5
+      - qdrant-snapshots-q-qdrant-6
+      - qdrant-snapshots-q-qdrant-7
+      - qdrant-snapshots-q-qdrant-8
+      - qdrant-snapshots-q-qdrant-9
+      - qdrant-snapshots-q-qdrant-10
+      - qdrant-snapshots-q-qdrant-11
+      - qdrant-snapshots-q-qdrant-12
+      - qdrant-snapshots-q-qdrant-13
+      - qdrant-snapshots-q-qdrant-14
+      - qdrant-snapshots-q-qdrant-15
+      - qdrant-snapshots-q-qdrant-16
+      - qdrant-snapshots-q-qdrant-17
+      - qdrant-snapshots-q-qdrant-18
+      - qdrant-snapshots-q-qdrant-19
+      - qdrant-snapshots-q-qdrant-20
+      - qdrant-snapshots-q-qdrant-21
+      - qdrant-snapshots-q-qdrant-22
+      - qdrant-snapshots-q-qdrant-23
+      - qdrant-snapshots-q-qdrant-24
+      - qdrant-snapshots-q-qdrant-25
+      - qdrant-snapshots-q-qdrant-26
+      - qdrant-snapshots-q-qdrant-27
+      - qdrant-snapshots-q-qdrant-28
+      - qdrant-snapshots-q-qdrant-29
+      - qdrant-snapshots-q-qdrant-30
+      - qdrant-snapshots-q-qdrant-31
+      - qdrant-snapshots-q-qdrant-32
+      - qdrant-snapshots-q-qdrant-33
+      - qdrant-snapshots-q-qdrant-34
+      - qdrant-snapshots-q-qdrant-35
+      - qdrant-snapshots-q-qdrant-36
+      - qdrant-snapshots-q-qdrant-37
+      - qdrant-snapshots-q-qdrant-38
+      - qdrant-snapshots-q-qdrant-39
+      - qdrant-snapshots-q-qdrant-40
+      - qdrant-snapshots-q-qdrant-41
+      - qdrant-snapshots-q-qdrant-42
+      - qdrant-snapshots-q-qdrant-43
+      - qdrant-snapshots-q-qdrant-44
+      - qdrant-snapshots-q-qdrant-45
+      - qdrant-snapshots-q-qdrant-46
+      - qdrant-snapshots-q-qdrant-47
+      - qdrant-snapshots-q-qdrant-48
+      - qdrant-snapshots-q-qdrant-49
+      - qdrant-snapshots-q-qdrant-50
+      - qdrant-snapshots-q-qdrant-51
+      - qdrant-snapshots-q-qdrant-52
+      - qdrant-snapshots-q-qdrant-53
+      - qdrant-snapshots-q-qdrant-54
+      - qdrant-snapshots-q-qdrant-55
+      - qdrant-snapshots-q-qdrant-56
+      - qdrant-snapshots-q-qdrant-57
+      - qdrant-snapshots-q-qdrant-58
+      - qdrant-snapshots-q-qdrant-59
+      - qdrant-snapshots-q-qdrant-60
+      - qdrant-snapshots-q-qdrant-61
+      - qdrant-snapshots-q-qdrant-62
+      - qdrant-snapshots-q-qdrant-63
+      - qdrant-snapshots-q-qdrant-64
+      - qdrant-snapshots-q-qdrant-65
+      - qdrant-snapshots-q-qdrant-66
+      - qdrant-snapshots-q-qdrant-67
+      - qdrant-snapshots-q-qdrant-68
+      - qdrant-snapshots-q-qdrant-69
+      - qdrant-snapshots-q-qdrant-70
+      - qdrant-snapshots-q-qdrant-71
+      - qdrant-snapshots-q-qdrant-72
+      - qdrant-snapshots-q-qdrant-73
+      - qdrant-snapshots-q-qdrant-74
+      - qdrant-snapshots-q-qdrant-75
+      - qdrant-snapshots-q-qdrant-76
+      - qdrant-snapshots-q-qdrant-77
+      - qdrant-snapshots-q-qdrant-78
+      - qdrant-snapshots-q-qdrant-79
+      - qdrant-snapshots-q-qdrant-80
+      - qdrant-snapshots-q-qdrant-81
+      - qdrant-snapshots-q-qdrant-82
+      - qdrant-snapshots-q-qdrant-83
+      - qdrant-snapshots-q-qdrant-84
+      - qdrant-snapshots-q-qdrant-85
+      - qdrant-snapshots-q-qdrant-86
+      - qdrant-snapshots-q-qdrant-87
+      - qdrant-snapshots-q-qdrant-88
+      - qdrant-snapshots-q-qdrant-89
+      - qdrant-snapshots-q-qdrant-90
+      - qdrant-snapshots-q-qdrant-91
+      - qdrant-snapshots-q-qdrant-92
+      - qdrant-snapshots-q-qdrant-93
+      - qdrant-snapshots-q-qdrant-94
+      - qdrant-snapshots-q-qdrant-95
+      - qdrant-snapshots-q-qdrant-96
+      - qdrant-snapshots-q-qdrant-97
+      - qdrant-snapshots-q-qdrant-98
+      - qdrant-snapshots-q-qdrant-99
+    verbs: [patch]
+---
+# templates/growth-rolebinding.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "q-qdrant-growth"
+subjects:
+  - kind: ServiceAccount
+    name: "q-qdrant-growth"
+    namespace: "qdrant-test"
+---
+# templates/growth-serviceaccount.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+automountServiceAccountToken: false
 ---
 # templates/guard-binding.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -969,9 +1463,9 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 ---
 # templates/shepherd-tend-configmap.yaml
-# State that tend publishes (minReplicas, drainable, whole, reason, made), and entries that people set: `acceptLoss` and
-# `acceptOverwrite` list shards, `scale` is a request of `shepherd scale`, and `guard: "off"` allows any scale-down. The
-# manifest has no entries, so that an upgrade does not change them.
+# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended), and entries that people
+# set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
+# `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -1059,6 +1553,8 @@ spec:
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
             - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":100}"}
+            - {name: SHEPHERD_GROW, value: "true"}
+            - {name: SHEPHERD_RESIZE_RESTART_AFTER, value: 300s}
             - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: "false"}
           ports:
             - {name: shepherd, containerPort: 6338, protocol: TCP}
@@ -1415,6 +1911,212 @@ rules:
       - qdrant-storage-q-qdrant-98
       - qdrant-storage-q-qdrant-99
     verbs: [get, patch]
+  # To grow the claims.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      
+      - qdrant-storage-q-qdrant-0
+      - qdrant-storage-q-qdrant-1
+      - qdrant-storage-q-qdrant-2
+      - qdrant-storage-q-qdrant-3
+      - qdrant-storage-q-qdrant-4
+      - qdrant-storage-q-qdrant-5
+      - qdrant-storage-q-qdrant-6
+      - qdrant-storage-q-qdrant-7
+      - qdrant-storage-q-qdrant-8
+      - qdrant-storage-q-qdrant-9
+      - qdrant-storage-q-qdrant-10
+      - qdrant-storage-q-qdrant-11
+      - qdrant-storage-q-qdrant-12
+      - qdrant-storage-q-qdrant-13
+      - qdrant-storage-q-qdrant-14
+      - qdrant-storage-q-qdrant-15
+      - qdrant-storage-q-qdrant-16
+      - qdrant-storage-q-qdrant-17
+      - qdrant-storage-q-qdrant-18
+      - qdrant-storage-q-qdrant-19
+      - qdrant-storage-q-qdrant-20
+      - qdrant-storage-q-qdrant-21
+      - qdrant-storage-q-qdrant-22
+      - qdrant-storage-q-qdrant-23
+      - qdrant-storage-q-qdrant-24
+      - qdrant-storage-q-qdrant-25
+      - qdrant-storage-q-qdrant-26
+      - qdrant-storage-q-qdrant-27
+      - qdrant-storage-q-qdrant-28
+      - qdrant-storage-q-qdrant-29
+      - qdrant-storage-q-qdrant-30
+      - qdrant-storage-q-qdrant-31
+      - qdrant-storage-q-qdrant-32
+      - qdrant-storage-q-qdrant-33
+      - qdrant-storage-q-qdrant-34
+      - qdrant-storage-q-qdrant-35
+      - qdrant-storage-q-qdrant-36
+      - qdrant-storage-q-qdrant-37
+      - qdrant-storage-q-qdrant-38
+      - qdrant-storage-q-qdrant-39
+      - qdrant-storage-q-qdrant-40
+      - qdrant-storage-q-qdrant-41
+      - qdrant-storage-q-qdrant-42
+      - qdrant-storage-q-qdrant-43
+      - qdrant-storage-q-qdrant-44
+      - qdrant-storage-q-qdrant-45
+      - qdrant-storage-q-qdrant-46
+      - qdrant-storage-q-qdrant-47
+      - qdrant-storage-q-qdrant-48
+      - qdrant-storage-q-qdrant-49
+      - qdrant-storage-q-qdrant-50
+      - qdrant-storage-q-qdrant-51
+      - qdrant-storage-q-qdrant-52
+      - qdrant-storage-q-qdrant-53
+      - qdrant-storage-q-qdrant-54
+      - qdrant-storage-q-qdrant-55
+      - qdrant-storage-q-qdrant-56
+      - qdrant-storage-q-qdrant-57
+      - qdrant-storage-q-qdrant-58
+      - qdrant-storage-q-qdrant-59
+      - qdrant-storage-q-qdrant-60
+      - qdrant-storage-q-qdrant-61
+      - qdrant-storage-q-qdrant-62
+      - qdrant-storage-q-qdrant-63
+      - qdrant-storage-q-qdrant-64
+      - qdrant-storage-q-qdrant-65
+      - qdrant-storage-q-qdrant-66
+      - qdrant-storage-q-qdrant-67
+      - qdrant-storage-q-qdrant-68
+      - qdrant-storage-q-qdrant-69
+      - qdrant-storage-q-qdrant-70
+      - qdrant-storage-q-qdrant-71
+      - qdrant-storage-q-qdrant-72
+      - qdrant-storage-q-qdrant-73
+      - qdrant-storage-q-qdrant-74
+      - qdrant-storage-q-qdrant-75
+      - qdrant-storage-q-qdrant-76
+      - qdrant-storage-q-qdrant-77
+      - qdrant-storage-q-qdrant-78
+      - qdrant-storage-q-qdrant-79
+      - qdrant-storage-q-qdrant-80
+      - qdrant-storage-q-qdrant-81
+      - qdrant-storage-q-qdrant-82
+      - qdrant-storage-q-qdrant-83
+      - qdrant-storage-q-qdrant-84
+      - qdrant-storage-q-qdrant-85
+      - qdrant-storage-q-qdrant-86
+      - qdrant-storage-q-qdrant-87
+      - qdrant-storage-q-qdrant-88
+      - qdrant-storage-q-qdrant-89
+      - qdrant-storage-q-qdrant-90
+      - qdrant-storage-q-qdrant-91
+      - qdrant-storage-q-qdrant-92
+      - qdrant-storage-q-qdrant-93
+      - qdrant-storage-q-qdrant-94
+      - qdrant-storage-q-qdrant-95
+      - qdrant-storage-q-qdrant-96
+      - qdrant-storage-q-qdrant-97
+      - qdrant-storage-q-qdrant-98
+      - qdrant-storage-q-qdrant-99
+      - qdrant-snapshots-q-qdrant-0
+      - qdrant-snapshots-q-qdrant-1
+      - qdrant-snapshots-q-qdrant-2
+      - qdrant-snapshots-q-qdrant-3
+      - qdrant-snapshots-q-qdrant-4
+      - qdrant-snapshots-q-qdrant-5
+      - qdrant-snapshots-q-qdrant-6
+      - qdrant-snapshots-q-qdrant-7
+      - qdrant-snapshots-q-qdrant-8
+      - qdrant-snapshots-q-qdrant-9
+      - qdrant-snapshots-q-qdrant-10
+      - qdrant-snapshots-q-qdrant-11
+      - qdrant-snapshots-q-qdrant-12
+      - qdrant-snapshots-q-qdrant-13
+      - qdrant-snapshots-q-qdrant-14
+      - qdrant-snapshots-q-qdrant-15
+      - qdrant-snapshots-q-qdrant-16
+      - qdrant-snapshots-q-qdrant-17
+      - qdrant-snapshots-q-qdrant-18
+      - qdrant-snapshots-q-qdrant-19
+      - qdrant-snapshots-q-qdrant-20
+      - qdrant-snapshots-q-qdrant-21
+      - qdrant-snapshots-q-qdrant-22
+      - qdrant-snapshots-q-qdrant-23
+      - qdrant-snapshots-q-qdrant-24
+      - qdrant-snapshots-q-qdrant-25
+      - qdrant-snapshots-q-qdrant-26
+      - qdrant-snapshots-q-qdrant-27
+      - qdrant-snapshots-q-qdrant-28
+      - qdrant-snapshots-q-qdrant-29
+      - qdrant-snapshots-q-qdrant-30
+      - qdrant-snapshots-q-qdrant-31
+      - qdrant-snapshots-q-qdrant-32
+      - qdrant-snapshots-q-qdrant-33
+      - qdrant-snapshots-q-qdrant-34
+      - qdrant-snapshots-q-qdrant-35
+      - qdrant-snapshots-q-qdrant-36
+      - qdrant-snapshots-q-qdrant-37
+      - qdrant-snapshots-q-qdrant-38
+      - qdrant-snapshots-q-qdrant-39
+      - qdrant-snapshots-q-qdrant-40
+      - qdrant-snapshots-q-qdrant-41
+      - qdrant-snapshots-q-qdrant-42
+      - qdrant-snapshots-q-qdrant-43
+      - qdrant-snapshots-q-qdrant-44
+      - qdrant-snapshots-q-qdrant-45
+      - qdrant-snapshots-q-qdrant-46
+      - qdrant-snapshots-q-qdrant-47
+      - qdrant-snapshots-q-qdrant-48
+      - qdrant-snapshots-q-qdrant-49
+      - qdrant-snapshots-q-qdrant-50
+      - qdrant-snapshots-q-qdrant-51
+      - qdrant-snapshots-q-qdrant-52
+      - qdrant-snapshots-q-qdrant-53
+      - qdrant-snapshots-q-qdrant-54
+      - qdrant-snapshots-q-qdrant-55
+      - qdrant-snapshots-q-qdrant-56
+      - qdrant-snapshots-q-qdrant-57
+      - qdrant-snapshots-q-qdrant-58
+      - qdrant-snapshots-q-qdrant-59
+      - qdrant-snapshots-q-qdrant-60
+      - qdrant-snapshots-q-qdrant-61
+      - qdrant-snapshots-q-qdrant-62
+      - qdrant-snapshots-q-qdrant-63
+      - qdrant-snapshots-q-qdrant-64
+      - qdrant-snapshots-q-qdrant-65
+      - qdrant-snapshots-q-qdrant-66
+      - qdrant-snapshots-q-qdrant-67
+      - qdrant-snapshots-q-qdrant-68
+      - qdrant-snapshots-q-qdrant-69
+      - qdrant-snapshots-q-qdrant-70
+      - qdrant-snapshots-q-qdrant-71
+      - qdrant-snapshots-q-qdrant-72
+      - qdrant-snapshots-q-qdrant-73
+      - qdrant-snapshots-q-qdrant-74
+      - qdrant-snapshots-q-qdrant-75
+      - qdrant-snapshots-q-qdrant-76
+      - qdrant-snapshots-q-qdrant-77
+      - qdrant-snapshots-q-qdrant-78
+      - qdrant-snapshots-q-qdrant-79
+      - qdrant-snapshots-q-qdrant-80
+      - qdrant-snapshots-q-qdrant-81
+      - qdrant-snapshots-q-qdrant-82
+      - qdrant-snapshots-q-qdrant-83
+      - qdrant-snapshots-q-qdrant-84
+      - qdrant-snapshots-q-qdrant-85
+      - qdrant-snapshots-q-qdrant-86
+      - qdrant-snapshots-q-qdrant-87
+      - qdrant-snapshots-q-qdrant-88
+      - qdrant-snapshots-q-qdrant-89
+      - qdrant-snapshots-q-qdrant-90
+      - qdrant-snapshots-q-qdrant-91
+      - qdrant-snapshots-q-qdrant-92
+      - qdrant-snapshots-q-qdrant-93
+      - qdrant-snapshots-q-qdrant-94
+      - qdrant-snapshots-q-qdrant-95
+      - qdrant-snapshots-q-qdrant-96
+      - qdrant-snapshots-q-qdrant-97
+      - qdrant-snapshots-q-qdrant-98
+      - qdrant-snapshots-q-qdrant-99
+    verbs: [patch]
   # Of a Role, this is its own namespace alone.
   - apiGroups: [""]
     resources: [namespaces]

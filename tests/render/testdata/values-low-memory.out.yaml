@@ -19,6 +19,7 @@ Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
   - alerts (metrics.prometheusRule.enabled)
@@ -136,6 +137,14 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+      exit 1
+    fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
     # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
@@ -493,7 +502,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5a02ed40158d0647b3b152398dbba7e04d5bee403210e7338518674901a043d1
+        checksum/config: 38cb19e641229cc028f47507f5d5eec64c6198e057ca2c7eefcdc4e96a6c34ad
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

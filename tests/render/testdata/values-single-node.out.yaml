@@ -25,6 +25,7 @@ Protections that are off
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
   - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
+  - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - alerts (metrics.prometheusRule.enabled)
   - limits on requests (strictMode)
@@ -143,6 +144,14 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+      exit 1
+    fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
     # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
@@ -477,7 +486,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8cbd4382ea14097ac40578fbdf402d5f7113a567cced5c469270bc50753228f8
+        checksum/config: 45b299a40bd51d569424188ae7108dd71f64c56de4ea96f2b7c89f4f59b0567b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
         prometheus.io/path: /metrics
         prometheus.io/port: "6336"

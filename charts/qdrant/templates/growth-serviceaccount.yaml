@@ -1,0 +1,7 @@
+{{- if include "qdrant.growth.needed" . }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "qdrant.growth.metadata" . | nindent 2 }}
+automountServiceAccountToken: false
+{{- end }}

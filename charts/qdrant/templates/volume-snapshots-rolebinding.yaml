@@ -1,0 +1,14 @@
+{{- if .Values.volumeSnapshots.enabled }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.volumeSnapshots.name" .)) | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ include "qdrant.volumeSnapshots.name" . | quote }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "qdrant.volumeSnapshots.name" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
+{{- end }}

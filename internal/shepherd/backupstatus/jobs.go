@@ -1,0 +1,101 @@
+package backupstatus
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+)
+
+// Jobs follows the Jobs that report into one ConfigMap.
+type Jobs struct {
+	Reports func(context.Context) (map[string]string, error)
+	// Interval is the time between two listings of what the Jobs have stored. The end of a Job causes one too.
+	Interval time.Duration
+	Log      *slog.Logger
+
+	busy atomic.Bool
+}
+
+// Following says what Follow exports.
+type Following struct {
+	// Operations are the entries of the ConfigMap. Copying are those of them during which shards should not move without need.
+	Operations, Copying []string
+	// Failed and Progress have the label operation.
+	Failed, Progress *prometheus.GaugeVec
+	// List lists what the Jobs have stored, and exports it.
+	List func(context.Context) error
+}
+
+// Gauges returns a function that registers a gauge. It is a vector, also without labels, so that it has no sample until its
+// value is known.
+func Gauges(registerer prometheus.Registerer) func(name, help string, labels ...string) *prometheus.GaugeVec {
+	return func(name, help string, labels ...string) *prometheus.GaugeVec {
+		return promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+	}
+}
+
+// Busy reports whether an operation of Following.Copying runs.
+func (j *Jobs) Busy() bool { return j.busy.Load() }
+
+// Follow exports the reports and the listings until the context ends.
+func (j *Jobs) Follow(ctx context.Context, f Following) error {
+	ended := make(chan struct{}, 1)
+	var following sync.WaitGroup
+	defer following.Wait()
+	following.Go(func() { j.followReports(ctx, f, ended) })
+	for {
+		err := f.List(ctx)
+		f.Failed.WithLabelValues("list").Set(one(err != nil))
+		if err != nil && ctx.Err() == nil {
+			j.Log.Error(err.Error())
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-ended:
+		case <-time.After(j.Interval):
+		}
+	}
+}
+
+// followReports exports the reports, and signals when a Job has ended.
+func (j *Jobs) followReports(ctx context.Context, f Following, ended chan<- struct{}) {
+	var data map[string]string
+	ends := map[string]time.Time{}
+	for ctx.Err() == nil {
+		if now, err := j.Reports(ctx); err == nil { // tend's loop reports an API server that is away
+			data = now
+		}
+		j.busy.Store(slices.ContainsFunc(f.Copying, func(operation string) bool { return Read(data, operation).Running }))
+		for _, operation := range f.Operations {
+			r := Read(data, operation)
+			f.Failed.WithLabelValues(operation).Set(one(r.Error != ""))
+			if r.Running {
+				f.Progress.WithLabelValues(operation).Set(float64(r.Done) / float64(max(1, r.Shards)))
+				continue
+			}
+			f.Progress.DeleteLabelValues(operation)
+			if !r.At.Equal(ends[operation]) && len(ended) == 0 {
+				ends[operation] = r.At
+				ended <- struct{}{}
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(3 * time.Second):
+		}
+	}
+}
+
+func one(is bool) float64 {
+	if is {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,301 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
+)
+
+// volumeSnapshotSettings are those that the Job, tend and status share.
+type volumeSnapshotSettings struct {
+	// object names the Lease and the ConfigMap of the Job. It is empty if the release takes no volume snapshots.
+	object string
+	rpo    time.Duration
+	jobs   backupstatus.Jobs
+}
+
+func (f *flags) volumeSnapshotObject() {
+	f.StringVar(&f.settings.volumeSnapshots.object, "volume-snapshot-object", "", "name of the Lease that admits one Job for volume snapshots at a time, and of the ConfigMap with its reports")
+}
+
+func (f *flags) volumeSnapshotMonitoring() {
+	f.volumeSnapshotObject()
+	f.duration(&f.settings.volumeSnapshots.rpo, "volume-snapshot-rpo", defaultRPO, "for alerts: how old the newest set of volume snapshots may be")
+}
+
+// snapshotSource defines whose volume snapshots a command is about.
+func (f *flags) snapshotSource() {
+	f.must(&f.settings.namespace, "namespace", "namespace of the volume snapshots")
+	f.must(&f.settings.statefulSet, "statefulset", "name of the StatefulSet whose volumes they are from")
+}
+
+func (s *settings) snapshotClient() (c volumesnapshot.Client, err error) {
+	c.Names = s.names()
+	c.Core, c.Snapshots, err = s.process.ConnectSnapshots()
+	return c, err
+}
+
+func volumeSnapshotsCommand(b builder) *cobra.Command {
+	define := func(f *flags) {
+		f.snapshotSource()
+		f.output()
+	}
+	cmd := b.command("volume-snapshots", "List the sets of volume snapshots", commandline.Arguments(0, 0), define, runVolumeSnapshots)
+	cmd.AddCommand(takeSnapshotsCommand(b), pruneSnapshotsCommand(b), restoreSnapshotsCommand(b))
+	return cmd
+}
+
+func runVolumeSnapshots(ctx context.Context, s *settings, _ []string) error {
+	if err := oneOf("output", s.output, "text", "json"); err != nil {
+		return err
+	}
+	client, err := s.snapshotClient()
+	if err != nil {
+		return err
+	}
+	sets, err := client.List(ctx)
+	if err != nil {
+		return err
+	}
+	return s.show(setList(sets))
+}
+
+type setList volumesnapshot.Sets
+
+// Text returns a table.
+func (l setList) Text() string {
+	if len(l) == 0 {
+		return "There is no set of volume snapshots.\n"
+	}
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "SET\tAGE\tQDRANT\tPEERS\tPOINTS\tSTATE")
+	for _, set := range l {
+		state := "unfinished"
+		if set.Complete {
+			state = "complete"
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\n", set.ID, age(set.Created), strings.Map(visible, set.Server), len(set.Peers), set.Points, strings.Map(visible, cmp.Or(set.Problem, state)))
+	}
+	_ = table.Flush()
+	return text.String()
+}
+
+// pruningSnapshots defines the flags of the Job.
+func (f *flags) pruningSnapshots(o *volumesnapshot.PruneOptions) {
+	f.volumeSnapshotObject()
+	f.StringVar(&f.settings.pod, "pod", "", "name of the pod that this runs in")
+	f.retention(&o.Policy, "set")
+}
+
+func takeSnapshotsCommand(b builder) *cobra.Command {
+	var take volumesnapshot.TakeOptions
+	var prune volumesnapshot.PruneOptions
+	define := func(f *flags) {
+		f.cluster()
+		f.kubernetes()
+		f.pruningSnapshots(&prune)
+		f.StringVar(&take.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
+		f.duration(&take.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
+	}
+	run := func(ctx context.Context, s *settings, _ []string) error {
+		job := reporting{object: s.volumeSnapshots.object, name: volumesnapshot.OperationTake, unit: "volumes"}
+		err := s.operate(ctx, job, func(ctx context.Context, progress *backup.Progress) (string, error) {
+			return takeSnapshots(ctx, s, take, progress)
+		})
+		if err != nil {
+			return err
+		}
+		return pruneSnapshots(ctx, s, prune)
+	}
+	return b.command("take", "Take a set of volume snapshots of all peers, and then prune", commandline.Arguments(0, 0), define, run)
+}
+
+func takeSnapshots(ctx context.Context, s *settings, o volumesnapshot.TakeOptions, progress *backup.Progress) (string, error) {
+	client, err := s.snapshotClient()
+	if err != nil {
+		return "", err
+	}
+	peers, err := s.peers("")
+	if err != nil {
+		return "", err
+	}
+	o.Log = s.log
+	o.Look = func(ctx context.Context, pods int) topology.Picture {
+		targets := make([]topology.Target, pods)
+		for ordinal := range targets {
+			pod := client.Names.Pod(ordinal)
+			targets[ordinal] = topology.Target{Pod: pod, Ordinal: ordinal, Reader: peers.client(pod)}
+		}
+		picture, _ := topology.Observe(ctx, targets, askTimeout)
+		return picture
+	}
+	o.Sync = peers.sync
+	o.Progress = func(done, all int) {
+		progress.Shards.Store(int64(all))
+		progress.Done.Store(int64(done))
+	}
+	set, err := client.Take(ctx, o)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("set %s is complete: %d volumes with about %d points, cut within %s", set.ID, len(set.Peers), set.Points, set.Ended.Sub(set.Started).Round(time.Second)), nil
+}
+
+// sync has the sidecar of a pod write the changes of its data volume to the device.
+func (p *peers) sync(ctx context.Context, pod string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(pod+"."+p.domain, watchPort)+watch.SyncPath, nil)
+	if err != nil {
+		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
+	}
+	response, err := p.open.Do(request)
+	if err != nil {
+		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode != http.StatusOK {
+		why, _ := io.ReadAll(io.LimitReader(response.Body, 1024))
+		return fmt.Errorf("syncing the volume of %s: its sidecar answers %s: %s", pod, response.Status, strings.TrimSpace(string(why)))
+	}
+	return nil
+}
+
+func pruneSnapshotsCommand(b builder) *cobra.Command {
+	var o volumesnapshot.PruneOptions
+	define := func(f *flags) {
+		f.snapshotSource()
+		f.pruningSnapshots(&o)
+		f.StringVar(&o.AcceptShrink, "accept-shrink", "", "ID of a set that rightly has much less data than those before it")
+		f.BoolVar(&f.settings.dryRun, "dry-run", false, "show what would be deleted")
+	}
+	run := func(ctx context.Context, s *settings, _ []string) error {
+		if s.volumeSnapshots.object == "" && !s.dryRun {
+			return commandline.Usage("run this in a Job from the CronJob, which has the retention of the release (docs/operations/snapshots.md)")
+		}
+		return pruneSnapshots(ctx, s, o)
+	}
+	return b.command("prune", "Delete the sets that have expired", commandline.Arguments(0, 0), define, run)
+}
+
+func pruneSnapshots(ctx context.Context, s *settings, o volumesnapshot.PruneOptions) error {
+	job := reporting{object: s.volumeSnapshots.object, name: volumesnapshot.OperationPrune, unit: "sets"}
+	return s.operate(ctx, job, func(ctx context.Context, _ *backup.Progress) (string, error) {
+		client, err := s.snapshotClient()
+		if err != nil {
+			return "", err
+		}
+		o.DryRun = s.dryRun
+		kept, deleted, err := client.Prune(ctx, o)
+		return fmt.Sprintf("kept %d sets, and %s %d %v", kept, s.deleted(), len(deleted), deleted), err
+	})
+}
+
+func restoreSnapshotsCommand(b builder) *cobra.Command {
+	var o volumesnapshot.RestoreOptions
+	define := func(f *flags) {
+		f.snapshotSource()
+		f.StringVar(&o.To.Namespace, "to-namespace", "", "namespace of the claims (default: that of the snapshots)")
+		f.StringVar(&o.Release, "to-release", "", "name of the Helm release that will use the claims (default: the same as before)")
+		f.StringVar(&o.To.StatefulSet, "to-statefulset", "", "name of its StatefulSet, if it has nameOverride or fullnameOverride")
+		f.StringVar(&o.Class, "storage-class", "", "StorageClass of the claims, of the same driver (default: the same as before)")
+		f.BoolVar(&o.DryRun, "dry-run", false, "check everything and create nothing")
+	}
+	run := func(ctx context.Context, s *settings, args []string) error {
+		if len(args) == 1 {
+			if o.Set = args[0]; o.Set == "" {
+				return commandline.Usage("the name of the set is empty")
+			}
+		}
+		if o.To.StatefulSet != "" && o.Release == "" {
+			return commandline.Usage("--to-statefulset needs --to-release: the claims have the name of the release as a label")
+		}
+		o.To = kube.Names{Namespace: cmp.Or(o.To.Namespace, s.namespace), StatefulSet: cmp.Or(o.To.StatefulSet, fullname(o.Release), s.statefulSet)}
+		client, err := s.snapshotClient()
+		if err != nil {
+			return err
+		}
+		set, err := client.Restore(ctx, o)
+		if err != nil {
+			return err
+		}
+		created := "Created"
+		if o.DryRun {
+			created = "Would create"
+		}
+		return s.printf("%s %d claims for StatefulSet %s in namespace %s from set %s, which is %s old.\n"+
+			"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n",
+			created, len(set.Peers), o.To.StatefulSet, o.To.Namespace, set.ID, age(set.Created), strings.Map(visible, set.Server))
+	}
+	return b.command("restore [SET]", "Create the claims of a new release from a set, by default the newest (with your own kubeconfig)", commandline.Arguments(0, 1), define, run)
+}
+
+// fullname returns the name that the chart gives the StatefulSet of a release; "" for no release.
+func fullname(release string) string {
+	if release == "" || strings.Contains(release, "qdrant") {
+		return release
+	}
+	return release + "-qdrant"
+}
+
+func (s *settings) monitorVolumeSnapshots(ctx context.Context, client *kube.Client, registerer prometheus.Registerer) error {
+	snapshots, err := s.snapshotClient()
+	if err != nil {
+		return err
+	}
+	jobs := &s.volumeSnapshots.jobs
+	jobs.Interval, jobs.Log = s.backup.monitor.Interval, s.log
+	jobs.Reports = func(ctx context.Context) (map[string]string, error) {
+		return client.ConfigMap(ctx, s.volumeSnapshots.object)
+	}
+	return snapshots.Monitor(ctx, jobs, s.volumeSnapshots.rpo, registerer)
+}
+
+// volumeSnapshotStatus returns the line of the status about volume snapshots; "" if the release takes none.
+func (s *settings) volumeSnapshotStatus(ctx context.Context, client *kube.Client) string {
+	if s.volumeSnapshots.object == "" {
+		return ""
+	}
+	const title = "volume snapshots: "
+	snapshots, err := s.snapshotClient()
+	if err != nil {
+		return title + err.Error()
+	}
+	sets, err := snapshots.List(ctx)
+	if err != nil {
+		return title + err.Error()
+	}
+	text := title + "no complete set"
+	if newest, found := sets.Newest(); found {
+		text = fmt.Sprintf("%s%d complete, the newest is %s, %s old", title, sets.Usable(), newest.ID, age(newest.Created))
+	}
+	reports, err := client.ConfigMap(ctx, s.volumeSnapshots.object)
+	if err != nil {
+		return text + "; " + err.Error()
+	}
+	if taking := backupstatus.Read(reports, volumesnapshot.OperationTake); taking.Running {
+		text += "; a set is being taken: " + taking.Progress("volumes")
+	}
+	for _, operation := range []string{volumesnapshot.OperationTake, volumesnapshot.OperationPrune} {
+		if failure := backupstatus.Read(reports, operation).Error; failure != "" {
+			text += "; the last Job failed: " + strings.Map(visible, failure)
+		}
+	}
+	return text
+}

@@ -1,0 +1,98 @@
+package tend
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// tooSmall reports whether a claim in use requests less than its template. The claim of a pod that was scaled away grows
+// when the pod comes back.
+func (f Facts) tooSmall(v kube.Volume) bool {
+	return v.Ordinal < f.StatefulSet.Replicas && v.Below(f.StatefulSet.Template(v.Template))
+}
+
+// Pending says how a volume differs from its template, and whether it will stay so until a person acts. It returns "" if
+// there is no difference.
+func (f Facts) Pending(v kube.Volume) (text string, blocked bool) {
+	template := f.StatefulSet.Template(v.Template)
+	pod, _ := f.pod(v.Ordinal)
+	switch {
+	case v.Deleting:
+		return "is being deleted", false
+	case v.Bound == "":
+		return "has no volume yet", false
+	case f.tooSmall(v) && v.Refused != "":
+		return fmt.Sprintf("cannot grow to %s: %s", kube.Quantity(template.Size), v.Refused), true
+	case f.tooSmall(v):
+		return "is smaller than its template of " + kube.Quantity(template.Size), false
+	case v.Capacity < v.Requested && v.Failed != "":
+		return fmt.Sprintf("cannot grow to %s: %s", kube.Quantity(v.Requested), v.Failed), true
+	case !v.ResizePending.IsZero():
+		return fmt.Sprintf("waits for its file system to grow to %s", kube.Quantity(v.Requested)), pod.Ready && pod.Created.After(v.ResizePending)
+	case v.Capacity < v.Requested:
+		return "grows to " + kube.Quantity(v.Requested), false
+	case template.Size > 0 && (!v.OfClass(template) || v.Requested > template.Size):
+		return fmt.Sprintf("would be %s of class %s after shepherd replace", kube.Quantity(template.Size), cmp.Or(template.Class, v.Class)), false
+	}
+	return "", false
+}
+
+// blockedGrowth reports the claims that do not reach their size.
+func blockedGrowth(f Facts) []Note {
+	var notes []Note
+	for _, v := range f.Volumes {
+		if text, blocked := f.Pending(v); blocked {
+			notes = append(notes, Note{Reason: GrowthBlocked, Subject: v.Claim, Text: fmt.Sprintf("claim %s %s", v.Claim, text), Warning: true})
+		}
+	}
+	return notes
+}
+
+// resizes returns the task to replace one pod whose file system grows only when it is mounted again. Every driver reports
+// that for a moment, so it must have lasted. A pod that is younger has had its restart.
+func resizes(f Facts, p topology.Picture, s Settings) []Task {
+	if !s.Grow || !restartable(f, p) {
+		return nil
+	}
+	for _, v := range f.Volumes {
+		if pod, running := f.pod(v.Ordinal); running && pod.Created.Before(v.ResizePending) && p.At.Sub(v.ResizePending) >= s.ResizeRestartAfter {
+			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that the file system of claim %s grows", pod.Name, v.Claim)}}
+		}
+	}
+	return nil
+}
+
+// grow raises the requests of claims to the sizes of their templates. It needs no picture of the cluster: servers whose
+// volumes are full may not answer.
+func (l *loop) grow(ctx context.Context) {
+	f := l.facts
+	if !l.o.Settings.Grow || l.o.DryRun || f.StatefulSet.Paused || stopping(f.StatefulSet) != "" {
+		return
+	}
+	due := slices.DeleteFunc(slices.Clone(f.Volumes), func(v kube.Volume) bool { return !f.tooSmall(v) || l.retries.waits("grow "+v.Claim, time.Now()) })
+	for _, v := range due[:min(len(due), growAtOnce)] {
+		subject, size := "grow "+v.Claim, f.StatefulSet.Template(v.Template).Size
+		// The facts show the result a moment later; do not repeat it until then.
+		l.retries.failed(subject, time.Now())
+		err := l.allowed(ctx)
+		if err == nil {
+			err = l.o.Kubernetes.Grow(ctx, v, size)
+		}
+		if err != nil {
+			l.once.say(ctx, subject, slog.LevelWarn, err.Error())
+			continue
+		}
+		delete(l.once.said, subject)
+		l.record(ctx, slog.LevelInfo, "ClaimGrows", fmt.Sprintf("growing claim %s from %s to %s", v.Claim, kube.Quantity(v.Requested), kube.Quantity(size)))
+	}
+}
+
+// growAtOnce bounds the calls of one look.
+const growAtOnce = 10

@@ -1,0 +1,106 @@
+package tend
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// unattendedPerDay is how many peers tend replaces in a day without a person. More lost nodes have a common cause, and
+// each replacement gives up a copy that may come back.
+const unattendedPerDay = 2
+
+// recent returns the lines of KeyUnattended that are less than a day old. A line that is no time counts too.
+func recent(text string, now time.Time) []string {
+	return slices.DeleteFunc(strings.Fields(text), func(line string) bool {
+		at, err := time.Parse(time.RFC3339, line)
+		return err == nil && now.Sub(at) >= 24*time.Hour
+	})
+}
+
+// Stranded is the only pod of a peer that is not ready, with the node of its local data volume.
+type Stranded struct {
+	Ordinal int
+	// Node is zero if there is no such pod, or if its volume is not local.
+	Node kube.Node
+	// GoneSince is when this process first saw that the node is gone. A deleted node leaves no time.
+	GoneSince time.Time
+}
+
+// after returns s with the time that follows from the look before.
+func (s Stranded) after(before Stranded, now time.Time) Stranded {
+	switch {
+	case !s.Node.Gone:
+	case before.Ordinal == s.Ordinal && before.Node == s.Node:
+		s.GoneSince = before.GoneSince
+	default:
+		s.GoneSince = now
+	}
+	return s
+}
+
+// stranded asks for the node only if a single pod is not ready. With more, nothing is replaced anyway.
+func stranded(ctx context.Context, k Kubernetes, f Facts) (Stranded, error) {
+	var unready []int
+	for ordinal := range f.StatefulSet.Replicas {
+		claim, _ := f.claim(ordinal)
+		if pod, _ := f.pod(ordinal); !pod.Ready && claim.Marked() && claim.Drained != claim.Peer {
+			unready = append(unready, ordinal)
+		}
+	}
+	if len(unready) != 1 {
+		return Stranded{}, nil
+	}
+	volume, _ := f.dataVolume(unready[0])
+	node, err := k.LocalNode(ctx, volume)
+	return Stranded{Ordinal: unready[0], Node: node}, err
+}
+
+// nodeAway returns since when the node of an ordinal's local volume has been silent or gone; zero if it has not.
+func (f Facts) nodeAway(ordinal int) time.Time {
+	if f.Stranded.Ordinal != ordinal {
+		return time.Time{}
+	}
+	return cmp.Or(f.Stranded.Node.Silent, f.Stranded.GoneSince)
+}
+
+// nodeLost reports whether that node has been away for so long that it counts as lost.
+func (f Facts) nodeLost(ordinal int, now time.Time, s Settings) bool {
+	since := f.nodeAway(ordinal)
+	return s.LostNodeAfter > 0 && !since.IsZero() && now.Sub(since) >= s.LostNodeAfter
+}
+
+// lostNode returns the task to request the replacement of a peer whose local volume is on a lost node, or says why not.
+func lostNode(f Facts, p topology.Picture, s Settings) step {
+	ordinal := f.Stranded.Ordinal
+	members := membersAt(p, ordinal)
+	if !s.DeleteClaims || s.LostNodeAfter == 0 || f.nodeAway(ordinal).IsZero() || len(members) != 1 || members[0].Answers {
+		return step{}
+	}
+	m := members[0]
+	note := func(warning bool, format string, args ...any) step {
+		text := fmt.Sprintf("the volume of %s is on node %s, which is away: ", m, f.Stranded.Node.Name) + fmt.Sprintf(format, args...)
+		return step{notes: []Note{{Reason: LostNode, Text: text, Warning: warning}}}
+	}
+	if !f.nodeLost(ordinal, p.At, s) {
+		return note(false, "the peer is replaced if that lasts for %s", s.LostNodeAfter)
+	}
+	r, err := NewReplacement(f, p, ordinal)
+	only := onlyCopies(f, p, m)
+	switch {
+	case err != nil:
+		return note(true, "it is not replaced, because %s", err)
+	case len(only) > 0:
+		return note(true, "no other peer has an Active copy of %s; bring the node back, or give the shards up with shepherd accept-loss %s", FirstNames(only, mostNames), strings.Join(only, " "))
+	case len(recent(f.State[KeyUnattended], p.At)) >= unattendedPerDay:
+		return note(true, "%d peers were replaced without a person in the last day; replace this one with shepherd replace %s", unattendedPerDay, m.Pod)
+	}
+	r.Unattended = true
+	return step{tasks: []Task{{Replace: &r, Text: fmt.Sprintf("replacing %s: node %s with its volume has been away for %s", m, f.Stranded.Node.Name, s.LostNodeAfter)}}}
+}
