@@ -80,7 +80,7 @@ func needsOfTend(d *deployment) []need {
 		{verb: "list", resource: "persistentvolumeclaims", by: "kube.Client.Watch, of an API server that can't stream lists"},
 		{verb: "get", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.Claim"},
 		{verb: "patch", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.AnnotateClaim"},
-		{verb: "patch", resource: "persistentvolumeclaims", names: ordinals("qdrant-snapshots-" + d.fullname()), by: "kube.Client.Grow"},
+		{verb: "patch", resource: "persistentvolumeclaims", names: allClaims(d), by: "kube.Client.Grow"},
 		{verb: "delete", resource: "pods", names: pods, by: "kube.Client.DeletePod"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Holder"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
@@ -97,9 +97,13 @@ func needsOfTendWithAutoscaler(d *deployment) []need {
 	return append(needsOfTend(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.Wish"})
 }
 
+func allClaims(d *deployment) []string {
+	return slices.Concat(ordinals("qdrant-storage-"+d.fullname()), ordinals("qdrant-snapshots-"+d.fullname()), ordinals("qdrant-audit-"+d.fullname()))
+}
+
 // needsOfTendWithReplacements adds what recovery.deleteClaims and recovery.replaceLostNodes do.
 func needsOfTendWithReplacements(d *deployment) []need {
-	claims, by := append(ordinals("qdrant-storage-"+d.fullname()), ordinals("qdrant-snapshots-"+d.fullname())...), "kube.Client.LocalNode"
+	claims, by := allClaims(d), "kube.Client.LocalNode"
 	return append(needsOfTend(d),
 		need{verb: "delete", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.DeleteClaim"},
 		need{verb: "get", resource: "persistentvolumes", everywhere: true, by: by},

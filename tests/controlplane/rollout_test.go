@@ -45,10 +45,13 @@ zoneSpread: {mode: none}
 `}
 )
 
+// withoutHooks saves seconds in each upgrade. Nothing runs in the pods of the hooks here; TestClaimTemplates has them.
+const withoutHooks = "persistence: {growth: {enabled: false}}"
+
 // with are the setup's values and more.
 func (s setup) with(t *testing.T, more ...string) map[string]any {
 	t.Helper()
-	return scenario(t, s.file, slices.Concat([]string{s.over}, more)...)
+	return scenario(t, s.file, slices.Concat([]string{withoutHooks, s.over}, more)...)
 }
 
 // start installs it and waits until all pods are ready.

@@ -49,10 +49,13 @@ Usage: {{ include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" "qdrant
 {{- end }}
 {{- end }}
 
-{{/* The names of all claims of the pods. */}}
+{{/*
+The names of all claims that the pods can have. They do not follow the values: Helm changes the Roles also in an upgrade whose
+StatefulSet is refused.
+*/}}
 {{- define "qdrant.shepherd.claimNames" -}}
-{{- range include "qdrant.volumes" . | fromJsonArray }}
-{{- include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" (printf "%s-" .name)) }}
+{{- range list "qdrant-storage-" "qdrant-snapshots-" "qdrant-audit-" }}
+{{- include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" .) }}
 {{- end }}
 {{- end }}
 

@@ -83,7 +83,7 @@ func replacementAt(f Facts, p topology.Picture, ordinal int) (Replacement, bool)
 	pod, _ := f.pod(ordinal)
 	r := Replacement{Pod: pod.Name, Ordinal: ordinal, Peer: claim.Peer}
 	for _, v := range f.Volumes {
-		// A claim without a template is from an earlier release, and tend may not delete it.
+		// A claim without a template is from an earlier release: no pod uses it, and nothing would create it again.
 		if v.Ordinal == ordinal && f.StatefulSet.Template(v.Template).Name != "" {
 			r.Claims = append(r.Claims, v.UID)
 		}
