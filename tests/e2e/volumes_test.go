@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -122,6 +123,7 @@ func TestVolumes(t *testing.T) {
 		})
 		requireRestored(t, clone)
 	})
+	x.Stop() // also if that scene was left out: it must not write into a restored cluster
 
 	t.Run("growth", func(t *testing.T) {
 		s := l.beginScene(t)
@@ -245,6 +247,9 @@ func (d *deployment) requireNoWordOf(t *testing.T, namespace string) {
 	assert.NotContains(t, fmt.Sprint(d.members(t)), "."+namespace+".svc")
 }
 
+// nothingPending matches the row of a data claim in `shepherd status` whose last column is empty.
+var nothingPending = regexp.MustCompile(`(?m)^qdrant-storage-.* -$`)
+
 // awaitFileSystems waits until the data volume of each of three pods has more than so many GiB, and nothing is pending.
 func (d *deployment) awaitFileSystems(t *testing.T, gib float64) {
 	t.Helper()
@@ -260,7 +265,7 @@ func (d *deployment) awaitFileSystems(t *testing.T, gib float64) {
 			}
 		}
 		status, _, err := d.command(ctx, "status")
-		if err == nil && strings.Contains(status, "grow") {
+		if err == nil && len(nothingPending.FindAllString(status, -1)) != 3 {
 			err = fmt.Errorf("something is pending:\n%s", status)
 		}
 		return err
