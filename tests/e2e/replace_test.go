@@ -141,9 +141,11 @@ func TestLostNodes(t *testing.T) {
 		powerOff(t, pods[0])
 		d.awaitEvent(t, "ReplacementStarted", pods[0].Spec.NodeName)
 		d.awaitEvent(t, "ReplacementEnded", pods[0].Name, "has taken its place")
-		d.awaitBalanced(t, 3)
+		// The shares are not even: the new pod is in the zone of another one, and the third keeps a copy of every shard.
+		d.awaitEvent(t, "RebalanceFinished")
 		s.requireNothingLost(t, 3)
 		assert.NotEqual(t, before[name], d.claimUIDs(t)[name])
+		assert.Regexp(t, `(?m)^`+pods[0].Name+` +\d+ +\w+ +\w+ +[1-9]`, d.status(t), "the new peer has replicas")
 	})
 	step(t, "the node is back, and changes nothing", func() {
 		members := d.members(t)

@@ -44,8 +44,9 @@ Usage: {{ include "qdrant.shepherd.ordinalNames" (dict "root" $ "prefix" "qdrant
 */}}
 {{- define "qdrant.shepherd.ordinalNames" -}}
 {{- if not .root }}{{ fail "qdrant.shepherd.ordinalNames: needs root" }}{{ end -}}
+{{- $fullname := include "qdrant.fullname" .root }}
 {{- range $ordinal := include "qdrant.shepherd.ordinals" .root | int | until }}
-- {{ $.prefix }}{{ include "qdrant.fullname" $.root }}-{{ $ordinal }}
+- {{ $.prefix }}{{ $fullname }}-{{ $ordinal }}
 {{- end }}
 {{- end }}
 

@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -84,7 +83,7 @@ func (f *findings) rules(o Objects, object Object, rules []rbacv1.PolicyRule) {
 	}
 }
 
-// names reports whether an object of the release is called so: one that is rendered, or a pod or data claim of its
+// names reports whether an object of the release is called so: one that is rendered, or a pod or claim of its
 // StatefulSet.
 func (o Objects) names(resource, name string) bool {
 	if kind, ok := namedByKind[resource]; ok {
@@ -93,19 +92,17 @@ func (o Objects) names(resource, name string) bool {
 	if resource == "secrets" {
 		return slices.Contains(o.secretsOfKeys(), name)
 	}
-	ordinal := func(prefix string) bool {
-		return regexp.MustCompile("^" + regexp.QuoteMeta(prefix) + "-[0-9]+$").MatchString(name)
-	}
 	return slices.ContainsFunc(list[*appsv1.StatefulSet](o), func(sts *appsv1.StatefulSet) bool {
+		ordinal := func(prefix string) bool {
+			number, found := strings.CutPrefix(name, prefix+sts.Name+"-")
+			return found && number != "" && strings.Trim(number, "0123456789") == ""
+		}
 		switch resource {
 		case "pods":
-			return ordinal(sts.Name)
+			return ordinal("")
 		case "persistentvolumeclaims":
-			for _, claim := range sts.Spec.VolumeClaimTemplates {
-				if ordinal(claim.Name + "-" + sts.Name) {
-					return true
-				}
-			}
+			// Roles name the claims of volumes that are switched off too, so that a refused upgrade does not change them.
+			return slices.ContainsFunc([]string{"qdrant-storage-", "qdrant-snapshots-", "qdrant-audit-"}, ordinal)
 		}
 		return false
 	})
