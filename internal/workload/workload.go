@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -117,16 +118,22 @@ func set[T uint32 | uint64](value T) *T {
 	return &value
 }
 
-// Drop deletes a collection if it exists.
+// Drop deletes a collection if it exists. A server waits 10 s for the consensus and then returns an error, although the
+// cluster may still delete the collection. Drop then looks again, for about a minute.
 func Drop(ctx context.Context, client *qdrant.Client, name string) error {
-	there, err := client.CollectionExists(ctx, name)
-	if err == nil && there {
-		err = client.DeleteCollection(ctx, name)
+	const attempts = 6
+	for attempt := 1; ; attempt++ {
+		there, err := client.CollectionExists(ctx, name)
+		if err == nil && there {
+			err = client.DeleteCollection(ctx, name)
+		}
+		if err == nil {
+			return nil
+		}
+		if attempt == attempts || !strings.Contains(err.Error(), "Waiting for consensus operation commit failed") {
+			return fmt.Errorf("deleting collection %s: %w", name, err)
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("deleting collection %s: %w", name, err)
-	}
-	return nil
 }
 
 // CreatePayloadIndexes indexes the fields that filters use. Call it before Load: the graph gets its links for
