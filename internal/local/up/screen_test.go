@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var update = flag.Bool("update", false, "write the screens of testdata anew; the test fails all the same")
+var update = flag.Bool("update", false, "rewrite the screens of testdata; the test fails all the same")
 
 // TestScreens compares the first lines and the last screen of each world with what a person has reviewed.
 func TestScreens(t *testing.T) {

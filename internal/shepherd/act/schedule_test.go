@@ -190,7 +190,7 @@ func TestConfirm(t *testing.T) {
 	assert.Equal(t, map[string]bool{"a": true}, c.Observe("a", "b"))
 	assert.Equal(t, map[string]bool{"a": true, "b": true}, c.Observe("a", "b"), "it stays confirmed while it is seen")
 	assert.Equal(t, map[string]bool{"b": true}, c.Observe("b"))
-	assert.Equal(t, map[string]bool{"b": true}, c.Observe("a", "b"), "what was away starts anew")
+	assert.Equal(t, map[string]bool{"b": true}, c.Observe("a", "b"), "what was away starts again")
 	assert.Empty(t, c.Observe())
 	assert.Empty(t, c.Observe("b"))
 }

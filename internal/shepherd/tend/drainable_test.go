@@ -66,7 +66,7 @@ func TestDrainable(t *testing.T) {
 }
 
 // TestTheGuardsConfigMapIsCorrected: somebody else may write it, such as a process that no longer leads, or create it
-// anew.
+// again.
 func TestTheGuardsConfigMapIsCorrected(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -69,7 +69,7 @@ func TestFullForLong(t *testing.T) {
 		{relieveAfter, true, false, true},
 		{relieveAfter + time.Minute, true, true, true},
 		{relieveAfter + 2*time.Minute, false, false, true},
-		{relieveAfter + 3*time.Minute, true, false, true}, // it begins anew
+		{relieveAfter + 3*time.Minute, true, false, true}, // it begins again
 		{relieveAfter + 4*time.Minute, false, false, true},
 		{relieveAfter + 3*time.Minute + filledFor, false, false, false},
 	} {
