@@ -191,6 +191,7 @@ func TestUpgradeFromBeforeShepherd(t *testing.T) {
 		if collection, ok := values["collection"].(map[string]any); ok {
 			delete(collection, "vectorsMemory")
 		}
+		delete(values["persistence"].(map[string]any), "growth")
 		require.NoError(t, d.install(t, old, values))
 		d.awaitReady(t, s.replicas)
 		// That chart had a claim for scratch files as well. It belongs to its pod, and the garbage collector deletes it some time after the pod.
