@@ -24,6 +24,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/workload"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
@@ -335,18 +336,15 @@ func createCollection(t *testing.T, db *client.Client, request *client.CreateCol
 	}, timeouts.ClusterFormed, time.Second)
 }
 
-// dropCollection deletes a collection. A server waits 10 s for the consensus and then returns an error, although the cluster may still
-// delete the collection.
+// dropCollection deletes a collection, also in a cluster that is still recovering from a disruption.
 func dropCollection(t *testing.T, db *client.Client, name string) {
 	t.Helper()
 	require.Eventually(t, func() bool {
-		refused := db.DeleteCollection(t.Context(), name)
-		if refused == nil {
-			return true
+		err := workload.Drop(t.Context(), db, name)
+		if err != nil {
+			t.Log(err)
 		}
-		t.Logf("deleting collection %s: %v", name, refused)
-		there, err := db.CollectionExists(t.Context(), name)
-		return err == nil && !there
+		return err == nil
 	}, timeouts.ClusterFormed, time.Second)
 }
 
