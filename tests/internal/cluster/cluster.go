@@ -213,6 +213,9 @@ func (c *Cluster) prepare(ctx context.Context, options Options) error {
 	if err := c.reachable(ctx, workers); err != nil {
 		return err
 	}
+	if err := c.pinAddons(ctx); err != nil {
+		return err
+	}
 	return c.LoadImages(ctx, append([]string{c.ProbeImage}, options.Images...)...)
 }
 

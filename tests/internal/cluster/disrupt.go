@@ -10,7 +10,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -21,6 +23,42 @@ var errNoEngine = errors.New("the nodes of this cluster are not containers of th
 
 // NodesAreContainers reports whether StopNode, StartNode and Kill work. They work on kind clusters of this machine.
 func (c *Cluster) NodesAreContainers() bool { return c.provider != nil }
+
+// pinAddons moves the DNS servers and the volume provisioner of a kind cluster to the control plane node, which no test
+// stops. kind may put all their pods on one worker. If that worker is stopped, no name resolves and no claim binds for
+// the five minutes that Kubernetes waits before it moves a pod.
+func (c *Cluster) pinAddons(ctx context.Context) error {
+	if c.provider == nil {
+		return nil
+	}
+	patch := []byte(`{"spec":{"template":{"spec":{"nodeSelector":{"node-role.kubernetes.io/control-plane":""}}}}}`)
+	addons := map[string]string{"coredns": metav1.NamespaceSystem, "local-path-provisioner": "local-path-storage"}
+	for name, namespace := range addons {
+		_, err := c.AppsV1().Deployments(namespace).Patch(ctx, name, types.StrategicMergePatchType, patch, metav1.PatchOptions{})
+		if apierrors.IsNotFound(err) { // an existing cluster may have other add-ons
+			delete(addons, name)
+		} else if err != nil {
+			return fmt.Errorf("moving Deployment %s/%s to the control plane: %w", namespace, name, err)
+		}
+	}
+	for name, namespace := range addons {
+		err := k8s.Poll(ctx, timeouts.NodeReady, "Deployment "+name+" on the control plane", func(ctx context.Context) error {
+			addon, err := c.AppsV1().Deployments(namespace).Get(ctx, name, metav1.GetOptions{})
+			if err != nil {
+				return err
+			}
+			want, status := *addon.Spec.Replicas, addon.Status
+			if status.ObservedGeneration < addon.Generation || status.Replicas != want || status.UpdatedReplicas != want || status.ReadyReplicas != want {
+				return fmt.Errorf("of %d pods, %d are moved and %d are ready", status.Replicas, status.UpdatedReplicas, status.ReadyReplicas)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // StopNode stops a node at once, like a power failure: all its processes are killed, and its disk remains.
 func (c *Cluster) StopNode(ctx context.Context, node string) error {
