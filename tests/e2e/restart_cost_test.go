@@ -15,6 +15,16 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
+// officialValues are three peers of the official chart. Its default pods do not meet the restricted Pod Security Standard, which the
+// namespaces of the tests enforce.
+const officialValues = `
+replicaCount: 3
+config: {telemetry_disabled: true}
+lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
+updateVolumeFsOwnership: false
+containerSecurityContext: {capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
+`
+
 // TestRestartCost measures what clients notice of a restart, with this chart and with the official one, whose directory is
 // E2E_OFFICIAL_CHART. Both wait five seconds before a stop.
 func TestRestartCost(t *testing.T) {
@@ -25,8 +35,7 @@ func TestRestartCost(t *testing.T) {
 	t.Run("official", func(t *testing.T) {
 		d := prepare(t, c)
 		d.keys["api-key"] = ""
-		values := fmt.Sprintf(`{replicaCount: 3, image: {tag: v%s}, config: {telemetry_disabled: true}, lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}}`, images.Version())
-		d.Install(t, official, release.Values{YAML: []string{values}})
+		d.Install(t, official, release.Values{YAML: []string{officialValues, image("v" + images.Version())}})
 		d.WaitReady(t, 3)
 		d.measureRestarts(t, official)
 	})
