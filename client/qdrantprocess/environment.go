@@ -2,9 +2,6 @@ package qdrantprocess
 
 import (
 	"bytes"
-	"context"
-	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -40,18 +37,4 @@ func logTail(directory string, lines int) string {
 	}
 	all := strings.Split(string(bytes.TrimSpace(log)), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
-}
-
-// FreePorts returns n different TCP ports of the loopback interface that nobody uses.
-func FreePorts(ctx context.Context, n int) ([]int, error) {
-	ports := make([]int, 0, n)
-	for range n {
-		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("finding a free port: %w", err)
-		}
-		defer func() { _ = listener.Close() }()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, nil
 }

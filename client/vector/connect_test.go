@@ -32,6 +32,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 )
 
 // bubble runs a test in fake time, on a network that is closed at its end.
@@ -427,12 +429,10 @@ func TestAfterClose(t *testing.T) {
 
 func TestNothingIsLeftBehind(t *testing.T) {
 	before := goleak.IgnoreCurrent()
-	refusing, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, refusing.Close())
-	_, err = Connect(t.Context(), Config{Target: refusing.Addr().String(), Retry: Retry{Attempts: 2, Backoff: time.Millisecond}})
+	refusing := qdrantprocess.FreeAddress(t)
+	_, err := Connect(t.Context(), Config{Target: refusing, Retry: Retry{Attempts: 2, Backoff: time.Millisecond}})
 	assert.ErrorIs(t, err, ErrUnavailable)
-	assert.ErrorContains(t, err, "connecting to "+refusing.Addr().String())
+	assert.ErrorContains(t, err, "connecting to "+refusing)
 	assert.ErrorContains(t, err, "2 attempts")
 	goleak.VerifyNone(t, before)
 

@@ -23,6 +23,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 )
 
 // TestRotationUnderLoad: Given a program that calls all the time, with a key and certificates from files; When the files
@@ -44,7 +46,7 @@ func TestRotationUnderLoad(t *testing.T) {
 	put("ca.crt", pemOf(before.certificate))
 	client(before)
 	server := &guarded{}
-	address := server.start(t, "127.0.0.1:0", before, "one")
+	address := server.start(t, qdrantprocess.FreeAddress(t), before, "one")
 
 	own := filepath.Join(files, "tls.crt")
 	db, err := Connect(t.Context(), Config{

@@ -45,9 +45,7 @@ type prometheus struct {
 
 func startPrometheus(t *testing.T, program string) *prometheus {
 	t.Helper()
-	ports, err := qdrantprocess.FreePorts(t.Context(), 1)
-	require.NoError(t, err)
-	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
+	address := qdrantprocess.FreeAddress(t)
 	p := &prometheus{url: "http://" + address, directory: t.TempDir(), targets: map[string]map[string]string{}}
 	client, err := api.NewClient(api.Config{Address: p.url})
 	require.NoError(t, err)

@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -78,7 +77,7 @@ func (r *release) managed(t *testing.T, n int, options qdranttest.Options) *mana
 
 func (r *release) tend(t *testing.T, m *managed, dial dial) {
 	t.Helper()
-	address := freeAddress(t)
+	address := qdrantprocess.FreeAddress(t)
 	m.stopTend = m.run(t, dial, m.Env, "tend", "--interval=200ms", "--metrics-listen="+address)
 	r.scrape(t, "q-shepherd", "q-shepherd-1", "tend", address)
 	eventually(t, "the first scrape of tend", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
@@ -125,13 +124,6 @@ func (m *managed) run(t *testing.T, dial dial, env map[string]string, arguments 
 	}
 	t.Cleanup(stop)
 	return stop
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	ports, err := qdrantprocess.FreePorts(t.Context(), 1)
-	require.NoError(t, err)
-	return fmt.Sprintf("127.0.0.1:%d", ports[0])
 }
 
 func tendEnds(t *testing.T, r *release) {
@@ -266,7 +258,7 @@ func onlyCopyLeaves(t *testing.T, r *release) {
 func stopMustWait(t *testing.T, r *release) {
 	m := r.managed(t, 3, qdranttest.Options{})
 	m.Cluster.Place("single", 0, 1)
-	listen, metrics := freeAddress(t), freeAddress(t)
+	listen, metrics := qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
 	env := m.podEnv(t, 1)
 	m.run(t, m.DialFrom(1), env, "watch", "--listen="+listen, "--metrics-listen="+metrics, "--max-wait=20s")
 	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
@@ -313,8 +305,8 @@ func oldCertificate(t *testing.T, r *release) {
 	}
 	env := m.podEnv(t, 1)
 	env["SHEPHERD_SCHEME"] = "https"
-	metrics := freeAddress(t)
-	m.run(t, dial, env, "watch", "--listen="+freeAddress(t), "--metrics-listen="+metrics, "--ca-file="+directory+"/ca.crt", "--cert-file="+directory+"/tls.crt", "--key-file="+directory+"/tls.key")
+	metrics := qdrantprocess.FreeAddress(t)
+	m.run(t, dial, env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+metrics, "--ca-file="+directory+"/ca.crt", "--cert-file="+directory+"/tls.crt", "--key-file="+directory+"/tls.key")
 	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
 	eventually(t, "the first scrape of watch", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 
@@ -402,7 +394,7 @@ func proxyWithoutServers(t *testing.T, r *release) {
 	}))
 	t.Cleanup(page.Close)
 	directory := t.TempDir()
-	measures, metrics := freeAddress(t), freeAddress(t)
+	measures, metrics := qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
 	m.run(t, m.Dial, map[string]string{}, "proxy-metrics", "--listen="+measures, "--metrics-listen="+metrics, "--status="+page.URL, "--certificate="+filepath.Join(directory, "tls.crt"))
 	r.scrape(t, "q-shepherd", "q-qdrant-proxy-1", "shepherd-proxy-metrics", metrics)
 	eventually(t, "the first scrape of the proxy", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })

@@ -41,7 +41,7 @@ func start(t testing.TB, server *qdrantprocess.Server, values string) *nginx {
 		}
 	}
 	objects := chart.Render(t, "{proxy: {enabled: true, "+values+"}, shepherd: {enabled: true, image: {repository: shepherd}}}")
-	n := &nginx{http: free(t), grpc: free(t), status: free(t), measures: free(t), directory: t.TempDir()}
+	n := &nginx{http: qdrantprocess.FreeAddress(t), grpc: qdrantprocess.FreeAddress(t), status: qdrantprocess.FreeAddress(t), measures: qdrantprocess.FreeAddress(t), directory: t.TempDir()}
 	configuration := strings.NewReplacer( // what differs between a pod and this machine
 		"listen 6333", "listen "+n.http,
 		"listen 6334", "listen "+n.grpc,
@@ -84,12 +84,4 @@ func (n *nginx) accessLog(t *testing.T) string {
 	text, err := os.ReadFile(filepath.Join(n.directory, "access.log"))
 	require.NoError(t, err)
 	return string(text)
-}
-
-// free returns an address on the loopback interface that nobody uses.
-func free(t testing.TB) string {
-	t.Helper()
-	ports, err := qdrantprocess.FreePorts(t.Context(), 1)
-	require.NoError(t, err)
-	return fmt.Sprintf("127.0.0.1:%d", ports[0])
 }

@@ -301,7 +301,7 @@ func TestMetrics(t *testing.T) {
 	server := serve(t)
 	n := start(t, server, "")
 	certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, n.directory)
-	metrics := free(t)
+	metrics := qdrantprocess.FreeAddress(t)
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan int)
 	go func() {

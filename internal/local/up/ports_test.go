@@ -8,10 +8,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 )
 
 func TestATakenPortIsNamed(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", qdrantprocess.FreeAddress(t))
 	require.NoError(t, err)
 	port := listener.Addr().(*net.TCPAddr).Port
 	assert.ErrorContains(t, free(t.Context(), []int{port}), fmt.Sprintf("port %d is in use; stop the process that listens there, or choose other ports with PORT=", port))

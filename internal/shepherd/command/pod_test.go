@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -110,21 +111,12 @@ func TestStartThatIsToldToEndIsAFailure(t *testing.T) {
 	assert.NoFileExists(t, filepath.Join(w.Env["SHEPHERD_SHARED"], "arguments"))
 }
 
-// freePort is a port that nobody listens at, for the moment.
-func freePort(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer func() { require.NoError(t, listener.Close()) }()
-	return listener.Addr().String()
-}
-
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, 3, qdranttest.Options{})
 	w.Cluster.CreateCollection("words", 2, 2)
 	w.Env["SHEPHERD_POD"], w.Env["SHEPHERD_SHARED"] = "q-1", t.TempDir()
-	w.Env["SHEPHERD_LISTEN"], w.Env["SHEPHERD_METRICS_LISTEN"] = freePort(t), freePort(t)
+	w.Env["SHEPHERD_LISTEN"], w.Env["SHEPHERD_METRICS_LISTEN"] = qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	ended := make(chan string, 1)

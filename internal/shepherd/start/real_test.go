@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -79,19 +78,14 @@ func newRealCluster(t *testing.T, n int) *realCluster {
 		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
 	}
 	c := &realCluster{binary: binary, api: newAPIServer(n)}
-	var listeners []net.Listener
-	port := func() int {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		listeners = append(listeners, listener)
-		return listener.Addr().(*net.TCPAddr).Port
-	}
 	directory := t.TempDir()
 	for ordinal := range n {
+		ports, err := qdrantprocess.FreePorts(t.Context(), 3)
+		require.NoError(t, err)
 		p := &realPod{
 			name: names.Pod(ordinal), ordinal: ordinal, dir: filepath.Join(directory, names.Pod(ordinal)),
-			http: port(), grpc: port(), p2p: port(), log: &lockedBuffer{}, end: func() {},
-			probe: fmt.Sprintf("127.0.0.1:%d", port()), scrape: fmt.Sprintf("127.0.0.1:%d", port()),
+			http: ports[0], grpc: ports[1], p2p: ports[2], log: &lockedBuffer{}, end: func() {},
+			probe: qdrantprocess.FreeAddress(t), scrape: qdrantprocess.FreeAddress(t),
 		}
 		require.NoError(t, os.MkdirAll(p.storage(), 0o755))
 		p.options = start.Options{
@@ -101,9 +95,6 @@ func newRealCluster(t *testing.T, n int) *realCluster {
 			Interval: 200 * time.Millisecond, Log: slog.New(slog.NewTextHandler(p.log, nil)),
 		}
 		c.pods = append(c.pods, p)
-	}
-	for _, listener := range listeners {
-		require.NoError(t, listener.Close())
 	}
 	t.Cleanup(func() {
 		for _, p := range c.pods {
@@ -153,10 +144,11 @@ func (p *realPod) watch(api *apiServer) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = watch.Run(ctx, watch.Options{
+		err := watch.Run(ctx, watch.Options{
 			Names: names, Pod: p.name, Client: p.options.Client, Kubernetes: api, Permit: api, Shared: p.dir, Storage: p.storage(), Listen: p.probe, MetricsListen: p.scrape,
 			MinHold: 100 * time.Millisecond, Interval: 100 * time.Millisecond, PeersInterval: peersInterval, Log: p.options.Log,
 		})
+		p.options.Log.Info("watch ended", "error", err)
 	}()
 	p.end = sync.OnceFunc(func() {
 		cancel()

@@ -27,6 +27,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -975,14 +976,9 @@ func TestOnceTasks(t *testing.T) {
 func TestRun(t *testing.T) {
 	t.Parallel()
 	c, api := newCluster(t, 1), newAPIServer(1)
-	free := func() string {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer func() { _ = listener.Close() }()
-		return listener.Addr().String()
-	}
 	o := Options{
-		Names: names, Pod: "q-0", Kubernetes: api, Permit: api, Shared: t.TempDir(), Storage: t.TempDir(), Listen: free(), MetricsListen: free(),
+		Names: names, Pod: "q-0", Kubernetes: api, Permit: api, Shared: t.TempDir(), Storage: t.TempDir(),
+		Listen: qdrantprocess.FreeAddress(t), MetricsListen: qdrantprocess.FreeAddress(t),
 		Client: func(string) *clusterapi.Client { return clusterapi.New(c.Server(0).URL(), "") }, Interval: 5 * time.Millisecond,
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
@@ -258,10 +259,7 @@ func TestFailuresAreCountedRawAndAfterRetries(t *testing.T) {
 func TestRequestsGoOnWhenATargetIsAway(t *testing.T) {
 	t.Parallel()
 	targets, peers := (&store{}).start(t, 2)
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, closed.Close())
-	l := start(t, quick(append(targets, closed.Addr().String())))
+	l := start(t, quick(append(targets, qdrantprocess.FreeAddress(t))))
 	require.NoError(t, l.AwaitWrites(t.Context(), 50))
 
 	verdict := l.Judge(t.Context(), peers)
