@@ -212,7 +212,7 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),tools image) ## Run the end-to-end suite
 
 MINUTES ?= 10
 .PHONY: soak
-soak: GOTESTSUM_FORMAT ?= standard-verbose
+soak: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),standard-verbose)
 soak: tools image ## Run random disruptions on a kind cluster for MINUTES, and check that no data is lost. SEED=number repeats those of an earlier run. Needs Docker.
 	@export E2E_SUITE=soak SOAK_SEED=$(SEED) SOAK_MINUTES=$(MINUTES); \
 	$(call gotest,soak,-tags e2e -timeout $$(($(MINUTES) + 60))m -run '^TestSoak$$' ./tests/e2e/...,); \
