@@ -50,16 +50,18 @@ func (d *deployment) measureRestarts(t *testing.T, chart string) {
 		_, err := d.cluster.WaitPodReplaced(t.Context(), d.namespace, pod, old, timeouts.Rollout)
 		require.NoError(t, err)
 	}
+	// One collection at a time: the writes that wait for a single copy would also hold up those to other collections.
+	scenes := []struct {
+		name   string
+		copies int
+	}{{"follower", 2}, {"follower", 1}, {"leader", 2}, {"roll", 2}}
 	for round := range 3 {
-		for _, scene := range []string{"follower", "leader", "roll"} {
-			t.Run(fmt.Sprintf("%s_%d", scene, round), func(t *testing.T) {
-				ledgers := []*disruption{d.beginLedger(t, 2)}
-				if scene == "follower" {
-					ledgers = append(ledgers, d.beginLedger(t, 1))
-				}
+		for _, scene := range scenes {
+			t.Run(fmt.Sprintf("%s_%d_copies_round_%d", scene.name, scene.copies, round), func(t *testing.T) {
+				x := d.beginLedger(t, scene.copies)
 				leader, follower := d.leaderAndFollower(t)
 				begin := time.Now()
-				switch scene {
+				switch scene.name {
 				case "follower":
 					replace(t, follower)
 				case "leader":
@@ -69,14 +71,10 @@ func (d *deployment) measureRestarts(t *testing.T, chart string) {
 				}
 				d.WaitReady(t, 3)
 				took := time.Since(begin)
-				for _, x := range ledgers {
-					x.requireWrites(t, "after")
-					t.Logf("FIGURE %s, %d copies, %.0f s: %s", t.Name(), x.factor, took.Seconds(), x.Stop())
-				}
-				for _, x := range ledgers {
-					x.awaitWhole(t, 3)
-					dropCollection(t, d.connect(t, d.keys["api-key"]), x.collection)
-				}
+				x.requireWrites(t, "after")
+				t.Logf("FIGURE %s, %.0f s: %s", t.Name(), took.Seconds(), x.Stop())
+				x.awaitWhole(t, 3)
+				dropCollection(t, d.connect(t, d.keys["api-key"]), x.collection)
 			})
 		}
 	}
