@@ -448,7 +448,8 @@ performance:
   # @type: integer|null
   # @min: 1
   updateConcurrency: null
-  # -- Maximum number of updates per second and peer. null: the server decides.
+  # -- Maximum number of updates from clients that a peer works on at the same time, in all collections together. Further
+  # updates wait. null: the number of CPUs and at least 2, or no limit if `cluster.enabled` is false.
   # @type: integer|null
   # @min: 1
   updateRateLimit: null
@@ -457,12 +458,12 @@ performance:
   # @default: the server's 60
   # @min: 1
   searchTimeoutSec: null
-  # -- Maximum number of concurrent automatic shard transfers to a peer.
+  # -- Maximum number of concurrent automatic shard transfers to a peer, in each collection.
   # @type: integer|null
   # @default: the server's 1
   # @min: 1
   incomingShardTransfersLimit: null
-  # -- Maximum number of concurrent automatic shard transfers from a peer.
+  # -- Maximum number of concurrent automatic shard transfers from a peer, in each collection.
   # @type: integer|null
   # @default: the server's 1
   # @min: 1
