@@ -68,9 +68,13 @@ func (l *library) requireWhole(t *testing.T) {
 	}
 }
 
+const tendSelector = "app=qdrant-shepherd"
+
+var errNoTend = errors.New("no pod of tend is ready")
+
 // tend is the pod that changes the cluster.
 func (d *deployment) tend(ctx context.Context) (*corev1.Pod, error) {
-	pods, err := d.cluster.CoreV1().Pods(d.namespace).List(ctx, metav1.ListOptions{LabelSelector: "app=qdrant-shepherd"})
+	pods, err := d.cluster.CoreV1().Pods(d.namespace).List(ctx, metav1.ListOptions{LabelSelector: tendSelector})
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +83,7 @@ func (d *deployment) tend(ctx context.Context) (*corev1.Pod, error) {
 			return &pod, nil
 		}
 	}
-	return nil, errors.New("no pod of tend is ready")
+	return nil, errNoTend
 }
 
 // command runs a command of shepherd's as a person does.

@@ -109,6 +109,8 @@ func (s *soak) chapter(t *testing.T) {
 	if cut {
 		copies, consistency = 3, 2
 	}
+	// The kubelet waits twice as long after each kill, up to five minutes. A new pod begins with no delay.
+	require.NoError(t, s.cluster.CoreV1().Pods(s.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: tendSelector}))
 	scene := s.library.beginSceneWith(t, s.beginLedgerOf(t, copies, consistency))
 	scene.tolerated = 1 << 30 // kills cost requests; what counts here is what was acknowledged
 	count := 3 + s.random.IntN(4)
@@ -151,7 +153,6 @@ func (s *soak) perform(t *testing.T, next action, tendDies bool, after time.Dura
 	}
 	killed := make(chan error, 1)
 	if tendDies {
-		s.counts["tend is killed meanwhile"]++
 		go func() {
 			select {
 			case <-t.Context().Done():
@@ -164,18 +165,21 @@ func (s *soak) perform(t *testing.T, next action, tendDies bool, after time.Dura
 		killed <- nil
 	}
 	step(t, fmt.Sprintf("%s (%d peers, tend dies: %t)", next.name, s.size, tendDies), func() { next.do(s, t) })
-	require.NoError(t, <-killed)
+	if err := <-killed; tendDies && !errors.Is(err, errNoTend) {
+		require.NoError(t, err)
+		s.counts["tend is killed meanwhile"]++
+	}
 	if away != nil {
 		s.WaitReady(t, int32(s.size))
 		assert.LessOrEqual(t, away.end(t), 1, "pods that were away at the same time: %v", away.at)
 	}
 }
 
-// tryKillTend kills tend's process. That there is none, because the last one has just died, is no error.
+// tryKillTend kills tend's process. It returns errNoTend if there is none, because the last one has just died.
 func (s *soak) tryKillTend(ctx context.Context) error {
 	pod, err := s.tend(ctx)
 	if err != nil {
-		return nil //nolint:nilerr // see above
+		return err
 	}
 	return s.cluster.Kill(ctx, s.namespace, pod.Name, "tend")
 }
