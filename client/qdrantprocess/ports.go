@@ -12,10 +12,10 @@ import (
 
 // The range of FreePorts. It is below the ports that a system gives to connections and to listeners on port 0, which
 // begin at 32768 on Linux and at 49152 on macOS. Any process could take such a port before its server listens, or while
-// the server restarts.
+// the server restarts. It is above 10080, which browsers refuse.
 const (
-	firstPort = 10000
-	portCount = 10000
+	firstPort = 11000
+	portCount = 9000
 )
 
 // reservations holds a UDP socket for each port that FreePorts has returned. The socket does not hinder a TCP server, but
