@@ -187,7 +187,7 @@ func (s *Server) url(port int) string {
 }
 
 // GRPC returns the address of the server's gRPC API.
-func (s *Server) GRPC() string { return fmt.Sprintf("127.0.0.1:%d", s.grpc) }
+func (s *Server) GRPC() string { return loopback(s.grpc) }
 
 // GRPCPort returns the port of the server's gRPC API.
 func (s *Server) GRPCPort() int { return s.grpc }

@@ -18,8 +18,8 @@ const (
 	portCount = 9000
 )
 
-// reservations holds a UDP socket for each port that FreePorts has returned. The socket does not hinder a TCP server, but
-// it keeps FreePorts from returning the same number again, in this process and in others.
+// reservations holds a UDP socket for each port that FreePorts has returned. It keeps FreePorts from returning the same
+// port again, in this process and in others. The socket is portCount above the port, which a caller may use for UDP too.
 var reservations struct {
 	sync.Mutex
 	sockets []net.PacketConn
@@ -48,12 +48,11 @@ func FreePorts(ctx context.Context, n int) ([]int, error) {
 // reserve fails if the port is reserved already, or if a server listens on it.
 func reserve(ctx context.Context, port int) error {
 	var config net.ListenConfig
-	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-	socket, err := config.ListenPacket(ctx, "udp", address)
+	socket, err := config.ListenPacket(ctx, "udp", loopback(port+portCount))
 	if err != nil {
 		return err
 	}
-	listener, err := config.Listen(ctx, "tcp", address)
+	listener, err := config.Listen(ctx, "tcp", loopback(port))
 	if err != nil {
 		_ = socket.Close()
 		return err
@@ -71,5 +70,7 @@ func FreeAddress(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[0]))
+	return loopback(ports[0])
 }
+
+func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

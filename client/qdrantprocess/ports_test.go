@@ -27,5 +27,8 @@ func TestFreePortsStayFreeUntilTheyAreUsed(t *testing.T) {
 		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:"+strconv.Itoa(port))
 		require.NoError(t, err)
 		require.NoError(t, listener.Close())
+		socket, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", listener.Addr().String())
+		require.NoError(t, err)
+		require.NoError(t, socket.Close())
 	}
 }
