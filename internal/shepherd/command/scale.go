@@ -145,7 +145,7 @@ func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
 	})
 }
 
-// progress says what is left on the pods that leave, and why that does not move.
+// progress says what is left on the pods that leave, and how long that takes or why it does not move.
 func progress(seen look, request tend.ScaleRequest) string {
 	var leaving []statusscreen.Peer
 	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
@@ -160,7 +160,11 @@ func progress(seen look, request tend.ScaleRequest) string {
 	for _, p := range leaving {
 		parts = append(parts, fmt.Sprintf("%s has %d replicas of %s", p.Pod, p.Replicas, statusscreen.Size(max(0, p.Bytes))))
 	}
-	return strings.Join(parts, ", ") + obstacles(outlook)
+	text := strings.Join(parts, ", ")
+	if status.Drain != nil {
+		text += "\n" + status.Drain.String()
+	}
+	return text + obstacles(outlook)
 }
 
 func (s *settings) printf(format string, args ...any) error {

@@ -84,6 +84,7 @@ func TestScaleShowsItsProgress(t *testing.T) {
 		code, out, said := w.Run(t.Context(), "scale", "2", "--interval", "10ms")
 		assert.Zero(t, code, said)
 		assert.Contains(t, out, "q-2 has 1 replicas of ")
+		assert.Contains(t, out, ": about 2s left at 25 MiB/s\n")
 		assert.Contains(t, out, "Scaled down to 2.\nSet replicas to 2 in the values of the release too")
 	})
 	t.Run("also if it is done during a look", func(t *testing.T) {

@@ -3,6 +3,7 @@ package statusscreen_test
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -119,6 +120,7 @@ func TestStatusOfAClusterThatShrinks(t *testing.T) {
 not whole:
   shard words/1 is being transferred from peer 1004 (q-3) to peer 1003 (q-2)
   shard words/2 is Dead on peer 1001 (q-0)
+draining 2 replicas of 2.0 MiB: about 4s left at 25 MiB/s
 
 POD  PEER  STATE              ZONE  REPLICAS  POINTS  SIZE
 q-0  1001  leader             -     2         2000    2.0 MiB
@@ -135,6 +137,61 @@ TRANSFERS
 NEXT
   move words/2 from q-3 to q-2, 1.0 MiB (drain)
 `, status(f, p).Text())
+}
+
+func TestStatusOfADrain(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		name   string
+		change func(*tend.Facts, *topology.Picture)
+		want   string
+	}{
+		{"time and size cover all peers that leave", func(*tend.Facts, *topology.Picture) {}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
+		{"a silent peer's replica is as large as another copy", func(_ *tend.Facts, p *topology.Picture) {
+			silence(p, 4)
+			p.Collections[0].Shards[1].Replicas[1].Bytes = -1
+		}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
+		{"each cause is named once", func(f *tend.Facts, p *topology.Picture) {
+			for i := range f.Claims {
+				f.Claims[i].Size, f.Claims[i].Free = 1000*mib, mib
+			}
+			p.Collections = append(p.Collections, collection("more", 1, []int{3}))
+			p.Collections[1].Shards[0].Agreed = false
+		}, "draining 3 replicas of 1.5 GiB: blocked (frozen, no-room)"},
+		{"a shard waits for a peer that stays", func(_ *tend.Facts, p *topology.Picture) {
+			silence(p, 1)
+			p.Collections[0].Shards[1].Replicas[1].State = clusterapi.Dead
+		}, "draining 2 replicas of 1.5 GiB: blocked (copy-away)"},
+		{"paused", func(f *tend.Facts, _ *topology.Picture) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
+		{"the peers are empty", func(_ *tend.Facts, p *topology.Picture) { p.Collections = nil }, ""},
+		{"no peer leaves", func(f *tend.Facts, _ *topology.Picture) { f.Scale = tend.ScaleRequest{} }, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			f, p := settled(5)
+			f.Scale = tend.ScaleRequest{From: 5, To: 3}
+			p.Collections = []topology.Collection{collection("words", 2, []int{0, 3}, []int{1, 4})}
+			for _, s := range p.Collections[0].Shards {
+				s.Replicas[0].Bytes, s.Replicas[1].Bytes = 750*mib, 750*mib
+			}
+			test.change(&f, &p)
+
+			assert.Equal(t, test.want, regexp.MustCompile(`(?m)^draining .*$`).FindString(status(f, p).Text()))
+		})
+	}
+}
+
+func TestStatusOfAReplicaThatIsNotLoaded(t *testing.T) {
+	t.Parallel()
+	f, p := settled(3)
+	p.Collections = []topology.Collection{collection("words", 2, []int{0, 1})}
+	p.Collections[0].Shards[0].Replicas[1].State = topology.Dummy
+
+	got := status(f, p)
+
+	assert.False(t, got.Whole)
+	assert.Regexp(t, `not whole:\n  shard words/0 .*peer 1002 \(q-1\)`, got.Text())
+	assert.Contains(t, got.Text(), "1 Active, 1 Dummy")
 }
 
 // Both servers are well, and neither does all that a follower does.

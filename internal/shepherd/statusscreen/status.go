@@ -31,6 +31,8 @@ type Status struct {
 	VolumeSnapshots string `json:"volumeSnapshots,omitempty"`
 	// Permit is the pod that holds the stop permit.
 	Permit string `json:"stopPermit,omitempty"`
+	// Drain is nil unless a peer that leaves has replicas.
+	Drain *Drain `json:"drain,omitempty"`
 	// Held is why nothing would be changed now.
 	Held  string `json:"held,omitempty"`
 	Next  []Move `json:"next"`
@@ -116,6 +118,7 @@ func MakeStatus(name, permit string, f tend.Facts, p topology.Picture, o tend.Ou
 		Transfers:   transfers(p),
 		Volumes:     volumes(f),
 		Versions:    versions(p),
+		Drain:       drain(p, o),
 		Held:        o.Held,
 		Next:        moves(p, o.Plan.Moves),
 		Notes:       notes(o.Notes),

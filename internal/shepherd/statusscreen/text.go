@@ -38,6 +38,9 @@ func (s Status) Text() string {
 	if s.Permit != "" {
 		fmt.Fprintf(out, "%s holds the stop permit\n", s.Permit)
 	}
+	if s.Drain != nil {
+		fmt.Fprintln(out, s.Drain)
+	}
 	if s.VolumeSnapshots != "" {
 		fmt.Fprintln(out, s.VolumeSnapshots)
 	}

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// assumedSpeed is how many bytes of a shard a transfer moves in a second, as long as this process has not seen a
+	// AssumedSpeed is how many bytes of a shard a transfer moves in a second, as long as this process has not seen a
 	// large one end. It is a fifth of what a common cloud disk writes (AWS gp3: 125 MiB/s), because the receiving
 	// server writes a shard twice and serves requests meanwhile.
-	assumedSpeed = 25 << 20
+	AssumedSpeed = 25 << 20
 	// perShard is what a transfer takes however small the shard is: some rounds of the consensus, and two looks of
 	// tend.
 	perShard = 2 * time.Second
@@ -94,17 +94,22 @@ func drainedInTime(f Facts, p topology.Picture, pods, least int) int {
 func drainTimes(f Facts, p topology.Picture) map[clusterapi.PeerID]time.Duration {
 	speed := f.Speed
 	if speed == 0 {
-		speed = assumedSpeed
+		speed = AssumedSpeed
 	}
 	times := map[clusterapi.PeerID]time.Duration{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			for _, r := range s.Replicas {
-				times[r.Peer] += perShard + time.Duration(float64(max(0, r.Bytes))/speed*float64(time.Second))
+				times[r.Peer] += TransferTime(max(0, r.Bytes), speed)
 			}
 		}
 	}
 	return times
+}
+
+// TransferTime returns the expected time to move a replica, at a speed in bytes a second.
+func TransferTime(bytes int64, speed float64) time.Duration {
+	return perShard + time.Duration(float64(bytes)/speed*float64(time.Second))
 }
 
 // possible reports whether the pods above the number could be drained: the others have room for their shards, and the

@@ -331,7 +331,7 @@ func (l *loop) settle(ctx context.Context, p topology.Picture) {
 			l.metrics.points.Add(float64(max(moved.Points, 0)))
 			l.metrics.bytes.Add(float64(max(moved.Bytes, 0)))
 			if moved.Bytes >= largeShard && seconds > 0 {
-				l.speed = (3*cmp.Or(l.speed, assumedSpeed) + float64(moved.Bytes)/seconds) / 4
+				l.speed = (3*cmp.Or(l.speed, AssumedSpeed) + float64(moved.Bytes)/seconds) / 4
 			}
 			if l.rebalance != nil && f.move.Why == plan.WhyBalance {
 				l.rebalance.moves++

@@ -276,7 +276,7 @@ func TestALookIsBounded(t *testing.T) {
 	tests := []struct {
 		as looker
 		s  size
-	}{{sidecar, size{3, 5000, 3}}, {sidecar, size{100, 100, 12}}, {tending, size{3, 5000, 3}}}
+	}{{sidecar, size{3, 5000, 3}}, {sidecar, size{100, 100, 12}}, {tending, size{3, 5000, 3}}, {tending, size{100, 100, 12}}}
 	if racedetector.On {
 		// Only races are looked for, in smaller clusters.
 		for i := range tests {
