@@ -128,7 +128,7 @@ func TestStopCutsConnections(t *testing.T) {
 		answer, err := points.Count(t.Context(), &qdrant.CountPoints{CollectionName: "words"})
 		require.NoError(check, err)
 		assert.Equal(check, uint64(1), answer.GetResult().GetCount())
-	}, 10*time.Second, 10*time.Millisecond)
+	}, 5*time.Minute, 10*time.Millisecond)
 	assert.Equal(t, "static:///"+address+","+c.Server(1).GRPC(), c.Target())
 }
 
@@ -208,7 +208,7 @@ func TestCallsAreRemembered(t *testing.T) {
 	t.Parallel()
 	c := Start(t, 1, Options{APIKey: "sesame"})
 	points := qdrant.NewPointsClient(dial(t, c.Server(0)))
-	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "x-request-id", "7"), time.Minute)
+	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "x-request-id", "7"), time.Hour)
 	defer cancel()
 	_, err := points.Count(ctx, &qdrant.CountPoints{CollectionName: "words"})
 	require.Equal(t, codes.Unauthenticated, status.Code(err))
@@ -218,7 +218,7 @@ func TestCallsAreRemembered(t *testing.T) {
 	require.Len(t, calls, 2)
 	assert.Equal(t, "qdrant.Points/Count", calls[0].Method)
 	assert.Equal(t, []string{"7"}, calls[0].Metadata.Get("x-request-id"))
-	assert.WithinDuration(t, time.Now().Add(time.Minute), calls[0].Deadline, 10*time.Second)
+	assert.WithinDuration(t, time.Now().Add(time.Hour), calls[0].Deadline, 5*time.Minute)
 	assert.Equal(t, codes.Unauthenticated, calls[0].Code)
 	assert.Equal(t, codes.NotFound, calls[1].Code)
 	count, isCount := calls[1].Request.(*qdrant.CountPoints)

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
 )
 
 // enough is for all that a test on real servers waits for, on a busy machine.
@@ -259,9 +260,7 @@ func TestRateLimitOfARealServer(t *testing.T) {
 			point := &qdrant.PointStruct{Id: qdrant.NewIDNum(uint64(i)), Vectors: qdrant.NewVectors(randomVector()...)}
 			request.Points = append(request.Points, point)
 		}
-		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-		defer cancel()
-		_, err := db.Raw().Upsert(ctx, request)
+		_, err := db.Raw().Upsert(retry.Once(ctx), request) // a repeat would wait until the limit allows it
 		return wrap("writing", err)
 	}
 	err = write(11)
@@ -273,12 +272,14 @@ func TestRateLimitOfARealServer(t *testing.T) {
 	info, err := db.Raw().GetCollectionInfo(ctx, "words")
 	require.NoError(t, err)
 	require.Equal(t, 5, batchLimit(info))
+	began := time.Now()
 	require.NoError(t, write(5))
 	err = write(5)
 	assert.ErrorIs(t, err, ErrRateLimited)
 	after, again := rejection(err)
 	assert.True(t, again)
-	assert.InDelta(t, 25, after.Seconds(), 6)
+	assert.LessOrEqual(t, after, 31*time.Second)
+	assert.GreaterOrEqual(t, after, 19*time.Second-time.Since(began), "the time since the first write counts")
 }
 
 // TestStatusOfRealServers: Status tells what the servers say of their shards.

@@ -25,6 +25,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
 )
 
 // TestRotationUnderLoad: Given a program that calls all the time, with a key and certificates from files; When the files
@@ -87,9 +88,13 @@ func TestRotationUnderLoad(t *testing.T) {
 	assert.Zero(t, failures.Load())
 
 	server.restart(t, address, before, "two") // whom nobody trusts now
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	assert.ErrorContains(t, search(ctx, db), "unknown authority")
+	// Calls fail for the lost connection until the client has connected again.
+	decided := func() bool {
+		err = search(retry.Once(t.Context()), db)
+		return err == nil || strings.Contains(err.Error(), "unknown authority")
+	}
+	require.Eventually(t, decided, enough, 10*time.Millisecond)
+	assert.ErrorContains(t, err, "unknown authority")
 	assert.NoError(t, db.Close())
 }
 

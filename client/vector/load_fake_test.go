@@ -60,6 +60,7 @@ type fakeServer struct {
 	upserts  int
 	barriers int
 	updates  int
+	counting time.Duration // how long a count takes
 
 	onUpsert  func(n int, request *qdrant.UpsertPoints) error
 	onBarrier func(n int) (qdrant.UpdateStatus, error)
@@ -152,6 +153,10 @@ func (s *fakeServer) Delete(ctx context.Context, request *qdrant.DeletePoints) (
 }
 
 func (s *fakeServer) Count(context.Context, *qdrant.CountPoints) (*qdrant.CountResponse, error) {
+	s.mu.Lock()
+	takes := s.counting
+	s.mu.Unlock()
+	<-time.After(takes) // in a bubble's time
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return &qdrant.CountResponse{Result: &qdrant.CountResult{Count: uint64(len(s.points))}}, nil

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -320,20 +319,4 @@ func TestLoadWaitsForAServerThatWasKilled(t *testing.T) {
 	require.NoError(t, err)
 	assert.Positive(t, stats.Rejected)
 	assert.Equal(t, uint64(n), stats.Points, "what was acknowledged before the end is still there")
-}
-
-// TestALargeCollectionIsCounted: Given a collection whose points take longer to count than a read may; When a load ends;
-// Then it waits for the number.
-func TestALargeCollectionIsCounted(t *testing.T) {
-	t.Parallel()
-	cluster := qdranttest.Start(t, 1, qdranttest.Options{})
-	db, err := vector.Connect(t.Context(), vector.Config{Target: cluster.Target(), Timeout: 3 * time.Second})
-	require.NoError(t, err)
-	defer func() { assert.NoError(t, db.Close()) }()
-	books := openShelf(t, db)
-	counted := cluster.Servers()[0].FailCalls(qdranttest.CallFault{Method: "Count", Hang: true})
-	time.AfterFunc(5*time.Second, counted)
-	stats, err := books.Load(t.Context(), vector.Each(shelf()), vector.LoadOptions{})
-	require.NoError(t, err)
-	assert.EqualValues(t, len(shelf()), stats.Points)
 }

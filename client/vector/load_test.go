@@ -401,18 +401,36 @@ func TestLoadEndsAtOnceAtWhatDoesNotPass(t *testing.T) {
 
 func TestLoadLosesPatience(t *testing.T) {
 	t.Parallel()
-	fake := newFakeServer()
-	fake.onUpsert = func(_ int, request *qdrant.UpsertPoints) error {
-		if request.GetPoints()[0].GetId().GetNum() > 100 {
-			return status.Error(codes.Unavailable, "gone")
+	synctest.Test(t, func(t *testing.T) {
+		fake := newFakeServer()
+		fake.onUpsert = func(_ int, request *qdrant.UpsertPoints) error {
+			if request.GetPoints()[0].GetId().GetNum() > 100 {
+				return status.Error(codes.Unavailable, "gone")
+			}
+			return nil
 		}
-		return nil
-	}
-	o := small
-	o.Patience = 300 * time.Millisecond
-	stats, err := openBooks(t, fake, "books").Load(t.Context(), books(1000), o)
-	require.ErrorIs(t, err, ErrUnavailable)
-	assert.InDelta(t, 100, stats.Acknowledged, 20)
+		o := small
+		o.Patience = 300 * time.Millisecond
+		stats, err := openBooks(t, fake, "books").Load(t.Context(), books(1000), o)
+		require.ErrorIs(t, err, ErrUnavailable)
+		assert.InDelta(t, 100, stats.Acknowledged, 20)
+	})
+}
+
+// TestALargeCollectionIsCounted: Given a collection whose points take longer to count than a read may; When a load ends;
+// Then it waits for the number.
+func TestALargeCollectionIsCounted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		fake := newFakeServer()
+		c := openBooks(t, fake, "books")
+		fake.mu.Lock()
+		fake.counting = c.db.config.Timeout + 2*time.Second
+		fake.mu.Unlock()
+		stats, err := c.Load(t.Context(), books(10), LoadOptions{})
+		require.NoError(t, err)
+		assert.EqualValues(t, 10, stats.Points)
+	})
 }
 
 func TestLoadIsCanceled(t *testing.T) { //nolint:paralleltest // it looks for goroutines, and others have some

@@ -48,7 +48,7 @@ func serverQueries(t *testing.T, client *qdrant.Client) {
 		{"threshold", near7, []Option{Using("dense"), Threshold(0.9999)}, []int{7}, 1},
 		{"search params", near7, []Option{Using("dense"), EF(50), IndexedOnly(), Oversampling(2), Rescoring(true), Acorn(0.4), Limit(1)}, []int{7}, 1},
 		{"exact", near7, []Option{Using("dense"), Exact(), IgnoreQuantization(), Limit(1)}, []int{7}, 1},
-		{"consistency and timeout", near7, []Option{Using("dense"), Consistency(ReadAll), Timeout(time.Second), Limit(1)}, []int{7}, 1},
+		{"consistency and timeout", near7, []Option{Using("dense"), Consistency(ReadAll), Timeout(time.Minute), Limit(1)}, []int{7}, 1},
 		{"lookup", NearestID(seven), []Option{Using("dense"), lookup, Limit(1)}, nil, 1},
 		{"recommend", Recommend{Positive: ByIDs(seven, codec.Num(9))}, []Option{Using("dense"), Limit(1)}, []int{8}, 1},
 		{"recommend best", Recommend{Positive: ByIDs(seven), Negative: ByIDs(codec.Num(50)), Strategy: BestScore}, []Option{Using("dense"), Limit(4)}, nil, 4},

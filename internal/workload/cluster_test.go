@@ -10,6 +10,8 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
@@ -96,9 +98,26 @@ func TestEachStepOnACluster(t *testing.T) {
 		require.NoError(t, workload.Create(ctx, client, workload.Collection{Name: "small", Dim: wordvectors.Dim}))
 		_, err := workload.Load(ctx, client, "small", data.Base.Head(500))
 		require.NoError(t, err)
-		short, cancel := context.WithTimeout(ctx, 3*time.Second)
+		waiting, cancel := context.WithTimeout(ctx, 5*time.Minute)
 		defer cancel()
-		_, err = workload.AwaitIndexed(short, client, "small")
+		// The wait ends after three green answers, one more than a collection with a graph needs. No call is cut short.
+		green := 0
+		count := func(_ context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+			err := invoke(metadata.AppendToOutgoingContext(ctx, "api-key", "sesame"), method, request, reply, conn, options...)
+			if info, is := reply.(*qdrant.GetCollectionInfoResponse); is && info.GetResult().GetStatus() == qdrant.CollectionStatus_Green {
+				if green++; green == 3 {
+					cancel()
+				}
+			}
+			return err
+		}
+		counting, err := qdrant.NewClient(&qdrant.Config{
+			Host: "127.0.0.1", Port: c.Servers[1].GRPCPort(), SkipCompatibilityCheck: true,
+			GrpcOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(count)},
+		})
+		require.NoError(t, err)
+		defer func() { _ = counting.Close() }()
+		_, err = workload.AwaitIndexed(waiting, counting, "small")
 		require.ErrorContains(t, err, "it is Green with 0 of 500 vectors indexed")
 	})
 	t.Run("a poor graph is noticed", func(t *testing.T) {

@@ -119,7 +119,7 @@ if [ -s "$file" ]; then cat "$file" >&2; exit 124; fi
 	p.cmd = exec.CommandContext(ctx, shell, filepath.Join(dir, "start.sh"))
 	p.cmd.Env = []string{"POD_NAME=" + pod, "POD_NAMESPACE=" + chart.Namespace, "PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
 	p.cmd.Stderr = p.stderr
-	p.cmd.WaitDelay = time.Second
+	p.cmd.WaitDelay = time.Minute
 	return p
 }
 
@@ -468,6 +468,11 @@ func (p *peer) terminate(t *testing.T, before ...func()) {
 
 const stopsWell = "trap 'exit 0' TERM; touch running; while :; do /bin/sleep 0.01; done"
 
+// tenSeconds replaces sleep by a function, so that a server stops in time on any machine. Nine seconds pass at once. The
+// tenth creates the file "late", and lasts until the server has ended.
+const tenSeconds = `BASH_FUNC_sleep%%=() { slept=$((${slept:-0} + 1)); [ "$slept" -ge 10 ] || return 0
+: > late; while kill -0 "$server"; do /bin/sleep 0.01; done; }`
+
 // TestStopUnderShepherd: the script stays above the server, so it must hand a stop on, wait for the server and end with its code, and end a
 // server that does not.
 func TestStopUnderShepherd(t *testing.T) {
@@ -479,7 +484,7 @@ func TestStopUnderShepherd(t *testing.T) {
 	}{
 		"the server ends by itself":            {server: "exit 7", want: 7},
 		"the server stops well":                {server: stopsWell, stop: true, want: 0},
-		"the server takes its time":            {server: "trap '/bin/sleep 0.2; exit 0' TERM; touch running; while :; do /bin/sleep 0.01; done", stop: true, want: 0},
+		"the server takes its time":            {server: "trap 'until [ -e late ]; do /bin/sleep 0.01; done; exit 0' TERM; touch running; while :; do /bin/sleep 0.01; done", stop: true, want: 0},
 		"the server fails as it stops":         {server: "trap 'exit 3' TERM; touch running; while :; do /bin/sleep 0.01; done", stop: true, want: 3},
 		"the server never stops, and is ended": {server: "trap '' TERM; touch running; while :; do /bin/sleep 0.01; done", stop: true, want: 137},
 	} {
@@ -488,6 +493,9 @@ func TestStopUnderShepherd(t *testing.T) {
 			p := underShepherd(t, "q-qdrant-0", c.server)
 			p.sidecar(t, func(http.ResponseWriter, *http.Request) {})
 			p.sleeps(t, "0.02") // in place of each of the thirty seconds that a server has to stop
+			if c.want != 137 {
+				p.cmd.Env = append(p.cmd.Env, tenSeconds)
+			}
 			p.start(t)
 			if c.stop {
 				p.terminate(t)

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -439,9 +440,11 @@ func TestProgressOfACollectionThatIsGone(t *testing.T) {
 }
 
 func TestStoppedBeforeItBegins(t *testing.T) {
-	ctx, stop := context.WithCancel(t.Context())
-	stop()
-	began := time.Now()
-	assert.Equal(t, commandline.ExitInterrupted, desk{t: t, target: "127.0.0.1:1"}.runFor(ctx, "inspect").code)
-	assert.Less(t, time.Since(began), 5*time.Second)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		stop()
+		began := time.Now()
+		assert.Equal(t, commandline.ExitInterrupted, desk{t: t, target: "127.0.0.1:1"}.runFor(ctx, "inspect").code)
+		assert.Less(t, time.Since(began), 5*time.Second)
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -58,30 +57,15 @@ func TestScaleDown(t *testing.T) {
 	assert.Equal(t, "There is no request to scale.\n", out)
 }
 
-// onceAsked does something when the request to scale is there and its progress has been shown for a moment.
-func (w *fixture) onceAsked(t *testing.T, do func()) {
-	t.Helper()
-	go func() {
-		for t.Context().Err() == nil {
-			state, err := w.API.CoreV1().ConfigMaps("search").Get(t.Context(), "q-tend", metav1.GetOptions{})
-			if err == nil && state.Data["scale"] != "" {
-				time.AfterFunc(200*time.Millisecond, do)
-				return
-			}
-			time.Sleep(10 * time.Millisecond)
-		}
-	}()
-}
-
 func TestScaleShowsItsProgress(t *testing.T) {
 	t.Parallel()
+	const progress = "q-2 has "
 	t.Run("until it is done", func(t *testing.T) {
 		t.Parallel()
 		w := newFixture(t, 3, qdranttest.Options{})
 		w.Cluster.CreateCollection("c", 3, 1)
 		w.Cluster.SetPoints("c", 2, 10, 2048)
-		w.onceAsked(t, func() { w.replicas(t, 2) })
-		code, out, said := w.Run(t.Context(), "scale", "2", "--interval", "10ms")
+		code, out, said := w.RunAndReact(t.Context(), progress, func() { w.replicas(t, 2) }, "scale", "2", "--interval", "10ms")
 		assert.Zero(t, code, said)
 		assert.Contains(t, out, "q-2 has 1 replicas of ")
 		assert.Contains(t, out, ": about 2s left at 25 MiB/s\n")
@@ -115,17 +99,17 @@ func TestScaleShowsItsProgress(t *testing.T) {
 	t.Run("until somebody stops watching", func(t *testing.T) {
 		t.Parallel()
 		w := newFixture(t, 3, qdranttest.Options{})
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		code, _, said := w.Run(ctx, "scale", "2", "--interval", "10ms")
+		code, _, said := w.RunAndReact(ctx, progress, cancel, "scale", "2", "--interval", "10ms")
 		assert.Zero(t, code, said)
 		assert.Equal(t, "3 to 2", w.State(t)["scale"])
 	})
 	t.Run("until somebody else scales", func(t *testing.T) {
 		t.Parallel()
 		w := newFixture(t, 3, qdranttest.Options{})
-		w.onceAsked(t, func() { w.Run(context.Background(), "scale", "--cancel") })
-		code, _, said := w.Run(t.Context(), "scale", "2", "--interval", "10ms")
+		cancel := func() { w.Run(t.Context(), "scale", "--cancel") }
+		code, _, said := w.RunAndReact(t.Context(), progress, cancel, "scale", "2", "--interval", "10ms")
 		assert.Equal(t, 1, code)
 		assert.Contains(t, said, "the request is gone: it was cancelled, or somebody else has changed the number of pods")
 	})

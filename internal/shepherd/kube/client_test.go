@@ -24,7 +24,7 @@ import (
 )
 
 // within is how long a test waits for what another goroutine does.
-const within = 10 * time.Second
+const within = 5 * time.Minute
 
 func meta(name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: names.Namespace, Name: name, UID: "uid-of-x"}
@@ -544,6 +544,10 @@ func TestCallsAreThoseThatRolesGrant(t *testing.T) {
 	mustAll(t, err, client.Permit().Release(ctx, "q-0"))
 	mustAll(t, second(client.Watch(ctx)), client.DeletePod(ctx, "q-0", "uid-of-x"))
 	mustAll(t, client.Lead(ctx, "a", DefaultLeaderTiming, func(context.Context) error { return nil }))
+	for _, resource := range []string{"pods", "persistentvolumeclaims"} { // Watch returns after the lists, and the watches follow
+		watches := func(action clienttesting.Action) bool { return action.Matches("watch", resource) }
+		require.Eventually(t, func() bool { return slices.ContainsFunc(api.Actions(), watches) }, within, 10*time.Millisecond)
+	}
 
 	var calls []string
 	for _, action := range api.Actions() {

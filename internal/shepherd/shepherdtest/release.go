@@ -148,17 +148,42 @@ func (w *Release) Run(ctx context.Context, args ...string) (code int, out, said 
 
 // RunWith is Run with another way to connect to the servers.
 func (w *Release) RunWith(ctx context.Context, dial func(context.Context, string, string) (net.Conn, error), args ...string) (code int, out, said string) {
-	var stdout, stderr bytes.Buffer
+	return w.run(ctx, dial, &output{}, args)
+}
+
+// RunAndReact is Run, and calls react once when the command has printed the text. The command waits for react.
+func (w *Release) RunAndReact(ctx context.Context, text string, react func(), args ...string) (code int, out, said string) {
+	return w.run(ctx, w.Dial, &output{awaited: text, react: react}, args)
+}
+
+// output keeps what a command prints.
+type output struct {
+	printed strings.Builder
+	awaited string
+	react   func()
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	o.printed.Write(p)
+	if o.react != nil && strings.Contains(o.printed.String(), o.awaited) {
+		o.react()
+		o.react = nil
+	}
+	return len(p), nil
+}
+
+func (w *Release) run(ctx context.Context, dial func(context.Context, string, string) (net.Conn, error), stdout *output, args []string) (code int, out, said string) {
+	var stderr bytes.Buffer
 	code = command.Run(ctx, "1.2.3", args, command.Process{
 		Env: func(name string) string { return w.Env[name] },
-		In:  strings.NewReader(w.In), Out: &stdout, Err: &stderr,
+		In:  strings.NewReader(w.In), Out: stdout, Err: &stderr,
 		Connect: func() (kubernetes.Interface, error) { return w.API, nil },
 		ConnectSnapshots: func() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error) {
 			return w.API, w.Snapshots.SnapshotV1(), nil
 		},
 		Dial: dial,
 	})
-	return code, stdout.String(), stderr.String()
+	return code, stdout.printed.String(), stderr.String()
 }
 
 // State returns the data of tend's ConfigMap.

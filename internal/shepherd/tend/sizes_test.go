@@ -268,7 +268,7 @@ func (s size) look(t testing.TB, as looker) cost {
 	return c
 }
 
-// A look is bounded at any size, since no report is kept and a plan takes time in proportion to the shards.
+// The memory of a look is bounded at any size, since no report is kept. BenchmarkLook checks its time.
 func TestALookIsBounded(t *testing.T) {
 	if _, err := os.Stat("/proc/self/status"); err != nil {
 		t.Skip("SKIP: there is no /proc to read the memory from")
@@ -292,8 +292,6 @@ func TestALookIsBounded(t *testing.T) {
 				return
 			}
 			assert.Less(t, c.Memory, test.as.most)
-			// A look takes less than a second on a free machine. This one runs other tests at the same time.
-			assert.Less(t, c.CPU, 3*time.Second)
 		})
 	}
 }
@@ -306,6 +304,9 @@ func BenchmarkLook(b *testing.B) {
 				var c cost
 				for b.Loop() {
 					c = s.look(b, as)
+				}
+				if s.peers*s.collections*s.shards <= 100*100*12 { // the sizes of TestALookIsBounded
+					assert.Less(b, c.CPU, 3*time.Second)
 				}
 				b.ReportMetric(float64(c.Memory>>20), "MiB")
 				b.ReportMetric(c.CPU.Seconds(), "cpu-s/look")

@@ -87,16 +87,18 @@ func TestPoll(t *testing.T) {
 	})
 	t.Run("an_attempt_that_hangs_does_not_hide_what_was_wrong_before", func(t *testing.T) {
 		t.Parallel()
-		calls := 0
-		err := Poll(t.Context(), 700*time.Millisecond, "the moon", func(ctx context.Context) error {
-			if calls++; calls == 1 {
-				return errors.New("still rising")
-			}
-			<-ctx.Done()
-			return ctx.Err()
+		synctest.Test(t, func(t *testing.T) {
+			calls := 0
+			err := Poll(t.Context(), 700*time.Millisecond, "the moon", func(ctx context.Context) error {
+				if calls++; calls == 1 {
+					return errors.New("still rising")
+				}
+				<-ctx.Done()
+				return ctx.Err()
+			})
+			require.ErrorContains(t, err, "still rising")
+			assert.Equal(t, 2, calls)
 		})
-		require.ErrorContains(t, err, "still rising")
-		assert.Equal(t, 2, calls)
 	})
 }
 

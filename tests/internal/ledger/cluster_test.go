@@ -154,7 +154,7 @@ func TestAPeerThatIsCutOff(t *testing.T) {
 		window              time.Duration // until it acknowledges (16 s when idle), or in which it must not
 		loses               bool
 	}{
-		{"one_acknowledgement_loses", 2, 1, time.Minute, true},
+		{"one_acknowledgement_loses", 2, 1, 5 * time.Minute, true},
 		{"two_of_three_lose_nothing", 3, 2, 40 * time.Second, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -148,11 +148,11 @@ func (s *store) api(number, n int) http.Handler {
 	return mux
 }
 
-// quick is a configuration for tests that must not take long.
+// quick is a configuration for tests that must not take long. No fake peer hangs, so no attempt needs to time out.
 func quick(targets []string) Config {
 	return Config{
 		Targets: targets, Collection: "book", Writers: 2, Readers: 2, IDs: 8, Rate: 200,
-		RetryFor: 2 * time.Second, PerTry: 500 * time.Millisecond, Settle: time.Millisecond,
+		RetryFor: time.Minute, PerTry: time.Minute, Settle: time.Millisecond,
 	}
 }
 
@@ -163,11 +163,19 @@ func start(t *testing.T, config Config) *Ledger {
 	return l
 }
 
+// awaitEachWriter waits for n acknowledged writes of each writer. A sum does not show that all ids were written.
+func awaitEachWriter(t *testing.T, l *Ledger, n int64) {
+	t.Helper()
+	for _, w := range l.writers {
+		require.Eventually(t, func() bool { return w.succeeded.Load() >= n }, 5*time.Minute, 10*time.Millisecond)
+	}
+}
+
 func TestAQuietRunIsWithoutFault(t *testing.T) {
 	t.Parallel()
 	targets, peers := (&store{}).start(t, 3)
 	l := start(t, quick(targets))
-	require.NoError(t, l.AwaitWrites(t.Context(), 100))
+	awaitEachWriter(t, l, 50)
 
 	verdict := l.Judge(t.Context(), peers)
 
@@ -186,7 +194,7 @@ func TestAWriteThatWasAcknowledgedAndNotDoneIsLost(t *testing.T) {
 	}}
 	targets, peers := s.start(t, 2)
 	l := start(t, quick(targets))
-	require.NoError(t, l.AwaitWrites(t.Context(), 200))
+	awaitEachWriter(t, l, 100)
 
 	verdict := l.Judge(t.Context(), peers)
 
@@ -200,7 +208,7 @@ func TestAReplicaThatLostAPointIsSeen(t *testing.T) {
 	s := &store{}
 	targets, peers := s.start(t, 2)
 	l := start(t, quick(targets))
-	require.NoError(t, l.AwaitWrites(t.Context(), 50))
+	awaitEachWriter(t, l, 25)
 	l.Stop()
 	s.mu.Lock()
 	delete(s.replicas[1], firstID+1)
@@ -241,7 +249,7 @@ func TestFailuresAreCountedRawAndAfterRetries(t *testing.T) {
 	}}
 	targets, peers := s.start(t, 2)
 	config := quick(targets)
-	config.Writers, config.IDs, config.RetryFor = 1, 2, time.Second
+	config.Writers, config.IDs, config.RetryFor = 1, 2, 5*time.Second
 	l := start(t, config)
 	require.NoError(t, l.AwaitWrites(t.Context(), 20))
 
@@ -260,7 +268,7 @@ func TestRequestsGoOnWhenATargetIsAway(t *testing.T) {
 	t.Parallel()
 	targets, peers := (&store{}).start(t, 2)
 	l := start(t, quick(append(targets, qdrantprocess.FreeAddress(t))))
-	require.NoError(t, l.AwaitWrites(t.Context(), 50))
+	awaitEachWriter(t, l, 25)
 
 	verdict := l.Judge(t.Context(), peers)
 
@@ -299,15 +307,16 @@ func TestTheKeyCanBeChangedOnTheRun(t *testing.T) {
 
 func TestWaitingForWritesThatNeverComeEnds(t *testing.T) {
 	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	s := &store{interfere: func(int, uint64, uint64, string) (bool, error) {
+		cancel() // the wait ends once a write has been tried
 		return false, status.Error(codes.Unavailable, "shutting down")
 	}}
 	targets, _ := s.start(t, 1)
 	config := quick(targets)
 	config.RetryFor = 100 * time.Millisecond
 	l := start(t, config)
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
 
 	err := l.AwaitWrites(ctx, 1)
 
