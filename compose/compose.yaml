@@ -13,6 +13,8 @@ services:
     # Qdrant as a child process and exits on SIGTERM, which kills Qdrant. Do not set `init: true`, for the same reason.
     # Qdrant takes an empty key for none, and would accept every request. So the command removes the keys that are not
     # set, and refuses an empty one.
+    # Each segment opens dozens of files, so the command raises their limit to the most that Docker allows. A fixed number
+    # under `ulimits` would keep the container from starting where Docker allows fewer.
     command:
       - bash
       - -c
@@ -23,6 +25,9 @@ services:
         esac;
         [ -n "$$QDRANT__SERVICE__ALT_API_KEY" ] || unset QDRANT__SERVICE__ALT_API_KEY;
         [ -n "$$QDRANT__SERVICE__READ_ONLY_API_KEY" ] || unset QDRANT__SERVICE__READ_ONLY_API_KEY;
+        ulimit -n hard;
+        [ -z "$$QDRANT_NOFILE" ] || ulimit -n "$$QDRANT_NOFILE" ||
+        echo "cannot apply QDRANT_NOFILE=$$QDRANT_NOFILE: using $$(ulimit -n), the most that Docker allows" >&2;
         exec ./qdrant
     restart: unless-stopped
     # Qdrant waits up to 30 s for running requests before it stops.
@@ -44,6 +49,7 @@ services:
       - QDRANT__STORAGE__OPTIMIZERS__INDEXING_THRESHOLD_KB=${QDRANT_INDEXING_THRESHOLD_KB:-60000}
 
       - QDRANT__STORAGE__PERFORMANCE__MAX_SEARCH_THREADS=${QDRANT_MAX_SEARCH_THREADS:-4}
+      - QDRANT_NOFILE=${QDRANT_NOFILE:-}
 
       - QDRANT__LOG_LEVEL=${QDRANT_LOG_LEVEL:-INFO}
       - QDRANT__LOGGER__FORMAT=json
@@ -75,11 +81,6 @@ services:
       retries: 3
       # Large collections take a while to load. Failures during this time do not count.
       start_period: 120s
-    ulimits:
-      # Each segment of a collection opens dozens of files.
-      nofile:
-        soft: ${QDRANT_NOFILE:-65536}
-        hard: ${QDRANT_NOFILE:-65536}
     deploy:
       resources:
         limits:

@@ -13,7 +13,7 @@ docker info >/dev/null 2>&1 || { echo "bench: no server: set QDRANT_BIN to a Qdr
 # Settings of the environment are for another cluster.
 unset QDRANT_API_KEY QDRANT_API_KEY_FILE QDRANT_TLS QDRANT_CA QDRANT_CERT QDRANT_KEY
 image=$(sed -n 's/^ *image: \(.*qdrant.*\)/\1/p' compose/compose.yaml | head -1)
-container=$(docker run --rm --detach --publish 127.0.0.1::6334 --ulimit nofile=20000 --env QDRANT__TELEMETRY_DISABLED=true --entrypoint ./qdrant "$image")
+container=$(docker run --rm --detach --publish 127.0.0.1::6334 --env QDRANT__TELEMETRY_DISABLED=true --entrypoint bash "$image" -c 'ulimit -n hard; exec ./qdrant')
 # Stop the container when this script and the benchmark have ended for any reason, which closes the pipe.
 exec 9> >(trap '' INT TERM HUP; cat; docker stop "$container" >/dev/null)
 server=(--target "$(docker port "$container" 6334/tcp | head -1)")

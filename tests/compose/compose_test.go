@@ -44,9 +44,9 @@ func TestDefaults(t *testing.T) {
 		host := container.HostConfig
 		assert.Equal(t, int64(2e9), host.NanoCpus, "2 CPUs")
 		assert.Equal(t, int64(4<<30), host.Memory, "4 GiB")
-		require.Len(t, host.Ulimits, 1)
-		assert.Equal(t, "nofile", host.Ulimits[0].Name)
-		assert.Equal(t, stack.config(t).Services["qdrant"].Ulimits["nofile"].Hard, host.Ulimits[0].Soft)
+		most, err := stack.exec(t.Context(), "qdrant", "bash", "-c", "ulimit -Hn")
+		require.NoError(t, err)
+		assert.Equal(t, []string{most, most}, stack.openFiles(t))
 	})
 	t.Run("confined", func(t *testing.T) {
 		host := container.HostConfig
@@ -115,11 +115,9 @@ func healthCheckTellsHanging(t *testing.T, stack *stack) {
 	require.NoError(t, err, "of a server that answers")
 
 	stack.must(t, "kill", "--signal", "STOP", "qdrant")
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	_, err = stack.exec(ctx, "qdrant", test[1:]...)
+	_, err = stack.exec(t.Context(), "qdrant", append([]string{"timeout", "3"}, test[1:]...)...)
 	stack.must(t, "kill", "--signal", "CONT", "qdrant")
-	require.Error(t, err, "of a server that hangs")
+	require.ErrorContains(t, err, "exit status 124", "of a server that hangs")
 }
 
 // keepsData takes the stack down, volumes apart, and up again.
@@ -187,8 +185,7 @@ func TestVariables(t *testing.T) {
 		host := stack.inspect(t, "qdrant").HostConfig
 		assert.Equal(t, int64(15e8), host.NanoCpus)
 		assert.Equal(t, int64(2<<30), host.Memory)
-		require.Len(t, host.Ulimits, 1)
-		assert.Equal(t, 10000, host.Ulimits[0].Soft)
+		assert.Equal(t, []string{"10000", "10000"}, stack.openFiles(t))
 		assert.NotContains(t, stack.must(t, "logs", "--no-log-prefix", "qdrant"), `"level":"INFO"`)
 	})
 	t.Run("keys", func(t *testing.T) {
@@ -222,10 +219,16 @@ func TestVariables(t *testing.T) {
 		require.NoError(t, err)
 		assert.Contains(t, metrics, "app_info", "on the port that only the stack's network has")
 	})
+	t.Run("more open files than Docker allows", func(t *testing.T) {
+		stack.env["QDRANT_NOFILE"] = "4000000000"
+		stack.must(t, "up", "--detach")
+		stack.ready(t)
+		assert.Contains(t, stack.must(t, "logs", "qdrant"), "cannot apply QDRANT_NOFILE=4000000000: using "+stack.openFiles(t)[0])
+	})
 	t.Run("an empty key is refused", func(t *testing.T) {
 		stack.env["QDRANT_API_KEY"] = ""
 		stack.must(t, "up", "--detach")
-		eventually(t, time.Minute, "the server says that it does not start", func(ctx context.Context) error {
+		eventually(t, "the server says that it does not start", func(ctx context.Context) error {
 			logs, err := stack.compose(ctx, "logs", "--no-log-prefix", "qdrant")
 			if err == nil && !strings.Contains(logs, "not starting: QDRANT_API_KEY is empty") {
 				err = errors.New("it does not")

@@ -28,9 +28,6 @@ const (
 	rulesFile      = root + "/charts/qdrant/alerts/qdrant.yaml"
 )
 
-// scraped allows for a few scrapes and evaluations, 15 s apart.
-const scraped = 90 * time.Second
-
 // Given the overlay, when Prometheus runs beside the server, then it scrapes it, has exactly the chart's alerts loaded, none of them
 // fires for a healthy server and the right one does for one that is gone, and each query of an alert or a dashboard selects series
 // that the server exports. Grafana is not started: its queries are asked of Prometheus instead.
@@ -43,7 +40,7 @@ func TestMonitoring(t *testing.T) {
 	prometheus := stack.prometheus(t)
 
 	t.Run("scrapes", func(t *testing.T) {
-		eventually(t, scraped, `up{job="qdrant"} is 1`, func(ctx context.Context) error {
+		eventually(t, `up{job="qdrant"} is 1`, func(ctx context.Context) error {
 			result, _, _, err := prometheus.Query(ctx, `up{job="qdrant"} == 1`, time.Time{})
 			if series, _ := result.(model.Vector); err == nil && len(series) != 1 {
 				err = fmt.Errorf("%d targets are up", len(series))
@@ -59,7 +56,7 @@ func TestMonitoring(t *testing.T) {
 			want = append(want, alert.Alert)
 		}
 		var have []string
-		eventually(t, scraped, "all rules have been evaluated", func(ctx context.Context) error {
+		eventually(t, "all rules have been evaluated", func(ctx context.Context) error {
 			rules, err := prometheus.alerts(ctx)
 			have = nil
 			for _, rule := range rules {
@@ -88,7 +85,7 @@ func TestMonitoring(t *testing.T) {
 	})
 	t.Run("a server that is gone raises one", func(t *testing.T) {
 		stack.must(t, "stop", "qdrant")
-		eventually(t, scraped, "QdrantInstanceDown is on its way", func(ctx context.Context) error {
+		eventually(t, "QdrantInstanceDown is on its way", func(ctx context.Context) error {
 			rules, err := prometheus.alerts(ctx)
 			if err != nil {
 				return err
@@ -152,7 +149,7 @@ func (s *stack) prometheus(t *testing.T) prometheus {
 	client, err := api.NewClient(api.Config{Address: "http://" + s.address(t, "prometheus", "9090")})
 	require.NoError(t, err)
 	p := prometheus{prometheusv1.NewAPI(client)}
-	eventually(t, time.Minute, "Prometheus is ready", func(ctx context.Context) error {
+	eventually(t, "Prometheus is ready", func(ctx context.Context) error {
 		_, err := p.Buildinfo(ctx)
 		return err
 	})
@@ -179,7 +176,7 @@ func (p prometheus) alerts(ctx context.Context) ([]prometheusv1.AlertingRule, er
 // silent waits until no alert fires or is about to. (A server that starts is down for a moment.)
 func (p prometheus) silent(t *testing.T) {
 	t.Helper()
-	eventually(t, scraped, "all alerts are inactive", func(ctx context.Context) error {
+	eventually(t, "all alerts are inactive", func(ctx context.Context) error {
 		rules, err := p.alerts(ctx)
 		for _, rule := range rules {
 			if rule.State != "inactive" {
@@ -215,7 +212,7 @@ func (p prometheus) exports(t *testing.T, wanted func(promcheck.Selector) bool) 
 		}
 	}
 	require.NotEmpty(t, sources)
-	eventually(t, scraped, "every selector selects something", func(ctx context.Context) error {
+	eventually(t, "every selector selects something", func(ctx context.Context) error {
 		var missing []error
 		for selector, in := range sources {
 			series, _, _, err := p.Series(ctx, []string{selector}, time.Time{}, time.Time{})

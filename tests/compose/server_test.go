@@ -12,10 +12,11 @@ import (
 	"net/http"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // server talks to one Qdrant over REST.
@@ -28,7 +29,7 @@ type server struct {
 func (s *stack) ready(t *testing.T) server {
 	t.Helper()
 	found := server{url: "http://" + s.address(t, "qdrant", "6333")}
-	eventually(t, time.Minute, "Qdrant is ready", func(ctx context.Context) error {
+	eventually(t, "Qdrant is ready", func(ctx context.Context) error {
 		status, body, err := found.get(ctx, "/readyz")
 		if err == nil && status != http.StatusOK {
 			err = fmt.Errorf("%d: %s", status, body)
@@ -48,7 +49,7 @@ func (s server) ask(ctx context.Context, method, path string, body any) (int, []
 		}
 		sent = bytes.NewReader(content)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Compose)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, s.url+path, sent)
 	if err != nil {

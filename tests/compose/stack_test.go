@@ -26,9 +26,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// upTimeout covers the first probe, which Docker makes after one interval (30 s), and a slow start before it.
-const upTimeout = 3 * time.Minute
-
 // stack is one run of the compose files under a name of its own.
 type stack struct {
 	project string
@@ -69,7 +66,6 @@ func newStack(t *testing.T, services []string, variables map[string]string, file
 	if err := images.Present(t.Context(), needed...); err != nil {
 		t.Skipf("SKIP: %v", err)
 	}
-	s.fitOpenFiles(t)
 
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), timeouts.Evidence)
@@ -125,7 +121,7 @@ func (s *stack) environ() []string {
 // must is compose, and the end of the test where it fails.
 func (s *stack) must(t *testing.T, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), upTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Compose)
 	defer cancel()
 	out, err := s.compose(ctx, args...)
 	require.NoError(t, err)
@@ -135,10 +131,7 @@ func (s *stack) must(t *testing.T, args ...string) string {
 // config is what compose makes of the files and variables.
 type config struct {
 	Services map[string]struct {
-		Image   string `json:"image"`
-		Ulimits map[string]struct {
-			Hard int `json:"hard"`
-		} `json:"ulimits"`
+		Image string `json:"image"`
 	} `json:"services"`
 }
 
@@ -149,21 +142,12 @@ func (s *stack) config(t *testing.T) config {
 	return c
 }
 
-// fitOpenFiles lowers the limit of open files where the Docker daemon, itself bound by one, may not grant it.
-func (s *stack) fitOpenFiles(t *testing.T) {
+// openFiles returns the soft and the hard limit of the server's open files.
+func (s *stack) openFiles(t *testing.T) []string {
 	t.Helper()
-	server := s.config(t).Services["qdrant"]
-	limit := server.Ulimits["nofile"].Hard
-	try := []string{"docker", "run", "--rm", "--network", "none", "--entrypoint", "bash"}
-	_, err := run(t.Context(), nil, append(try, "--ulimit", fmt.Sprintf("nofile=%d:%d", limit, limit), server.Image, "-c", "true")...)
-	if err == nil || !strings.Contains(err.Error(), "rlimit") {
-		require.NoError(t, err)
-		return
-	}
-	granted, err := run(t.Context(), nil, append(try, server.Image, "-c", "ulimit -Hn")...)
+	limits, err := s.exec(t.Context(), "qdrant", "cat", "/proc/1/limits")
 	require.NoError(t, err)
-	t.Logf("NOTE: this Docker daemon may not raise nofile to %d; the stack runs with its limit, QDRANT_NOFILE=%s", limit, granted)
-	s.env["QDRANT_NOFILE"] = granted
+	return strings.Fields(find(t, `Max open files +(\d+ +\d+)`, limits))
 }
 
 // container is the service's container, stopped ones included.
@@ -197,10 +181,6 @@ type inspection struct {
 		ReadonlyRootfs bool
 		CapDrop        []string
 		SecurityOpt    []string
-		Ulimits        []struct {
-			Name       string
-			Soft, Hard int
-		}
 	}
 	NetworkSettings struct {
 		Ports map[string][]struct{ HostIP, HostPort string }
@@ -277,9 +257,9 @@ func run(ctx context.Context, environ []string, args ...string) (string, error) 
 
 // eventually asks again and again until what is asked says yes (nil), and ends the test with its last answer when that takes too
 // long.
-func eventually(t *testing.T, within time.Duration, what string, ask func(ctx context.Context) error) {
+func eventually(t *testing.T, what string, ask func(ctx context.Context) error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeoutCause(t.Context(), within, fmt.Errorf("not within %s", within))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), timeouts.Compose, fmt.Errorf("not within %s", timeouts.Compose))
 	defer cancel()
 	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: timeouts.Tick}, ask))
 }

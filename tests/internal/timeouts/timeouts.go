@@ -41,6 +41,7 @@ var (
 var (
 	Helm             = Patience                 // one helm command, hooks included
 	HelmTest         = Patience                 // helm test
+	Compose          = scaled(5 * time.Minute)  // a command of compose, or a condition of its stack
 	PodRunning       = scaled(3 * time.Minute)  // scheduled, volumes attached, container started
 	PodGone          = scaled(4 * time.Minute)  // terminated, 120 s of grace included
 	ClusterFormed    = scaled(6 * time.Minute)  // all pods ready and one consensus among all peers
