@@ -156,7 +156,9 @@ func Files(t testing.TB, values string, options ...Option) (map[string]string, e
 	if r.upgrade {
 		release.Revision = 2
 	}
-	given, err := chartutil.ToRenderValues(loaded, r.values(t, values), release, capabilities)
+	given, err := validated(t, r, func(skipSchema bool) (chartutil.Values, error) {
+		return chartutil.ToRenderValuesWithSchemaValidation(loaded, r.values(t, values), release, capabilities, skipSchema)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,9 @@ func Files4(t testing.TB, values string, options ...Option) (map[string]string, 
 	if r.upgrade {
 		release.Revision = 2
 	}
-	given, err := util.ToRenderValues(loaded, r.values(t, values), release, capabilities)
+	given, err := validated(t, r, func(skipSchema bool) (common.Values, error) {
+		return util.ToRenderValuesWithSchemaValidation(loaded, r.values(t, values), release, capabilities, skipSchema)
+	})
 	if err != nil {
 		return nil, err
 	}
