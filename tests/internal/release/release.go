@@ -13,13 +13,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/gruntwork-io/terratest/modules/helm"
-	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/gruntwork-io/terratest/modules/logger"
 	"github.com/gruntwork-io/terratest/modules/shell"
 	corev1 "k8s.io/api/core/v1"
@@ -163,7 +162,7 @@ func (r *Release) UpgradeE(t testing.TB, chart string, values Values) error {
 	if err != nil {
 		return err
 	}
-	// Not helm.UpgradeContextE: it adds --install, and a test that lost its release would go on with a new one.
+	// Without --install: a test that lost its release would go on with a new one.
 	_, err = r.run(t, "upgrade "+chart, "upgrade", append(args, "--timeout", timeouts.Helm.String(), r.Name, fromRoot(chart))...)
 	return err
 }
@@ -254,9 +253,7 @@ func (r *Release) run(t testing.TB, what, command string, args ...string) (strin
 	t.Helper()
 	var out string
 	err := r.timed(t, what, func(ctx context.Context) (err error) {
-		prepared := helm.PrepareHelmCommand(r.options(), command, args...)
-		prepared.Command = r.command // terratest knows the name helm only
-		out, err = shell.RunCommandContextAndGetOutputE(t, ctx, prepared)
+		out, err = shell.RunCommandContextAndGetOutputE(t, ctx, r.prepare(command, args))
 		return err
 	})
 	return out, err
@@ -277,13 +274,14 @@ func (r *Release) timed(t testing.TB, what string, run func(ctx context.Context)
 	return nil
 }
 
-func (r *Release) options() *helm.Options {
-	kubectl := terratest.NewKubectlOptions("", r.cluster.Kubeconfig, r.Namespace)
-	kubectl.Logger = logger.Discard
-	return &helm.Options{
-		KubectlOptions: kubectl,
-		Logger:         logger.Discard,
-		EnvVars: map[string]string{
+// prepare returns the command line. terratest's packages helm and k8s would add the same two flags, but they import the
+// AWS SDK, which takes minutes to compile.
+func (r *Release) prepare(command string, args []string) *shell.Command {
+	return &shell.Command{
+		Command: r.command,
+		Args:    slices.Concat([]string{command, "--kubeconfig", r.cluster.Kubeconfig, "--namespace", r.Namespace}, args),
+		Logger:  logger.Discard,
+		Env: map[string]string{
 			"HELM_CACHE_HOME":  filepath.Join(r.home, "cache"),
 			"HELM_CONFIG_HOME": filepath.Join(r.home, "config"),
 			"HELM_DATA_HOME":   filepath.Join(r.home, "data"),
