@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/workload"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
@@ -28,6 +29,7 @@ func TestBackups(t *testing.T) {
 	if !c.NodesAreContainers() {
 		t.Skip("SKIP: pods reach a store on this machine only where nodes are its containers; unset E2E_KUBECONFIG")
 	}
+	requireDeclared(t, needs.MinIO)
 	minio := objectstore.Start(t, objectstore.Gateway(t, "kind"))
 	minio.AddUsers(t)
 	require.NoError(t, c.Masquerade(t.Context(), strings.TrimPrefix(minio.URL, "http://")))

@@ -5,66 +5,57 @@ package e2e
 import (
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestCore: Given three peers under shepherd with two copies of each shard; When a setting changes, a server is killed, the cluster grows and
-// shrinks, and a volume is lost; Then no acknowledged write is lost. It is the short form of what the other suites do at length.
+// TestCore: Given the production profile; When vectors are searched, a setting changes, a server is killed, two pods are evicted and the
+// load rises; Then the answers are right, the budget refuses the second eviction, a new pod gets shards, and no acknowledged write is lost.
 func TestCore(t *testing.T) {
 	c := requireCluster(t)
-	const zones = "rebalance: {readNodeZones: true}"
+	const zones, setting = "rebalance: {readNodeZones: true}", "performance: {maxSearchThreads: 2}"
 	d := installShepherd(t, c, zones)
 	require.NoError(t, c.HideZone(t.Context(), d.namespace, d.Pods(t)[0].Name)) // and its node is asked
 
+	t.Run("vectors", func(t *testing.T) { testVectors(t, d) })
 	t.Run("rolling_restart", func(t *testing.T) {
 		x := d.beginLedger(t, 2)
 		away := d.watchAway(t)
 		step(t, "helm upgrade with another setting", func() {
-			d.Upgrade(t, release.Chart, d.values(t, zones, "performance: {maxSearchThreads: 2}"))
+			d.Upgrade(t, release.Chart, d.values(t, zones, setting))
 			d.WaitReady(t, 3)
 		})
 		away.requireOneByOne(t, 3)
 		x.requireNothingLost(t, 3)
 	})
-	d.losePods(t)
-	t.Run("3_to_5_to_3", func(t *testing.T) {
+	t.Run("process_killed", d.testKilledServer)
+	t.Run("disruption_budget", d.testNodeDrain)
+	t.Run("autoscaler_adds_a_pod_that_gets_shards", func(t *testing.T) {
+		requireImages(t, c, images.MetricsServer)
+		installMetricsServer(t, c)
 		x := d.beginLedger(t, 2)
-		step(t, "3 to 5", func() {
-			d.Upgrade(t, release.Chart, d.values(t, zones, "replicas: 5"))
-			d.WaitReady(t, 5)
-			d.awaitOneCluster(t, 5)
-			d.awaitBalanced(t, 5)
+		step(t, "load makes it add a pod", func() {
+			stop := d.burn(t)
+			defer stop()
+			// Turned on only now: the load of the scenes above would have added the pod in the middle of one.
+			d.Upgrade(t, release.Chart, d.values(t, zones, setting, `
+autoscaling:
+  enabled: true
+  maxReplicas: 4
+  behavior: {scaleUp: {stabilizationWindowSeconds: 0}, scaleDown: {selectPolicy: Disabled}}`))
+			d.awaitPods(t, 4, timeouts.ScaledUp)
 		})
-		step(t, "5 to 3", func() {
-			d.shrink(t, func() error { return d.UpgradeE(t, release.Chart, d.values(t, zones)) })
-			d.awaitPods(t, 3, timeouts.Drained)
-			d.awaitOneCluster(t, 3)
+		step(t, "the pod joins and gets its share", func() {
+			d.WaitReady(t, 4)
+			d.awaitOneCluster(t, 4)
+			d.awaitBalanced(t, 4)
 		})
-		x.requireNothingLost(t, 3)
-	})
-	t.Run("lost_volume_healed", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
-		pod := d.Pods(t)[2]
-		before := d.peerIDs(t)
-		step(t, "the volume of "+pod.Name+" is lost, and the pod waits", func() {
-			d.loseVolume(t, pod.Name)
-			d.awaitVerdict(t, 2, "wait-lost-volume")
-			x.requireWrites(t, "while it waits")
-		})
-		step(t, "allowed to, it is replaced", func() {
-			d.Upgrade(t, release.Chart, d.values(t, zones, "recovery: {replaceLostVolumes: true}"))
-			d.WaitReady(t, 3)
-			d.awaitOneCluster(t, 3)
-		})
-		after := d.peerIDs(t)
-		assert.NotEqual(t, before[pod.Name], after[pod.Name], "it joined as a new peer")
-		x.requireNothingLost(t, 3)
+		x.requireNothingLost(t, 4)
 	})
 }
 
@@ -76,12 +67,14 @@ func (d *deployment) losePods(t *testing.T) {
 		step(t, "delete "+pod.Name, func() { d.replace(t, pod) })
 		x.requireNothingLost(t, 3)
 	})
-	t.Run("process_killed", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
-		pod := d.Pods(t)[0]
-		step(t, "SIGKILL to the server of "+pod.Name, func() { d.killServer(t, pod) })
-		x.requireNothingLost(t, 3)
-	})
+	t.Run("process_killed", d.testKilledServer)
+}
+
+func (d *deployment) testKilledServer(t *testing.T) {
+	x := d.beginLedger(t, 2)
+	pod := d.Pods(t)[0]
+	step(t, "SIGKILL to the server of "+pod.Name, func() { d.killServer(t, pod) })
+	x.requireNothingLost(t, 3)
 }
 
 // replace deletes a pod and waits until another one is ready under its name.

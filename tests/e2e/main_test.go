@@ -19,13 +19,19 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+	"github.com/qdrant-shepherd/shepherd/tools/suites/suitefile"
 )
 
 // What TestMain leaves for the tests; requireCluster hands it out.
@@ -130,9 +136,23 @@ func requireCluster(t *testing.T) *cluster.Cluster {
 	return suite.cluster
 }
 
+// requireDeclared fails the test unless its suite lists the need.
+func requireDeclared(t *testing.T, need string) {
+	t.Helper()
+	file, err := suitefile.Read("../..")
+	require.NoError(t, err)
+	test, _, _ := strings.Cut(t.Name(), "/")
+	require.NoError(t, needs.Declared(file, test, need))
+}
+
 // requireImages skips the test where the engine lacks an image beyond Qdrant's, and puts it onto the nodes.
 func requireImages(t *testing.T, c *cluster.Cluster, names ...string) {
 	t.Helper()
+	for need, image := range needs.Images {
+		if slices.Contains(names, image) {
+			requireDeclared(t, need)
+		}
+	}
 	if c.NodesAreContainers() {
 		if err := images.Present(t.Context(), names...); err != nil {
 			t.Skipf("SKIP: %v", err)

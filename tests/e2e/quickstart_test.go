@@ -23,8 +23,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/quickstart"
 )
 
-// TestQuickStart: Given a Docker engine; When somebody runs the quick start of README.md; Then a kind cluster is up, and prints what README.md
-// shows; make down deletes it. The test gives the cluster a name, a directory and a port of its own.
+// TestQuickStart: Given a Docker engine; When somebody runs docs/quick-start.md; Then a kind cluster is up, and prints what the pages
+// show; make down deletes it. The test gives the cluster a name, a directory and a port of its own.
 func TestQuickStart(t *testing.T) {
 	c := requireCluster(t)
 	if !c.NodesAreContainers() {

@@ -1,12 +1,16 @@
-# The end-to-end suites: `make test-e2e SUITE=core,losses` runs some, without SUITE all. Each runs on a kind cluster of its own and fits
-# 25 minutes on two cores. `core` runs on every change and fits 20.
+# The end-to-end suites: `make test-e2e` runs core, SUITE=scaling,losses others, and SUITE=all all. Each runs on a kind cluster of its
+# own and fits 25 minutes on two cores. `core` runs on every change and fits 15.
+#
+# `needs` is what a suite needs beyond kind, Qdrant and shepherd, by the names in tests/internal/needs. `make images` pulls the images
+# among them. A test fails if it asks for something that is not listed, and tests/project fails if a workflow does not provide it.
 #
 # `uses` are permissions of the chart's accounts (account: verb group/resource) that the suite fails without having seen in the API
 # server's audit log. A suite that is `onRequest` runs only where it is named. A render test holds all of them together against the roles that the chart renders.
 suites:
   - name: core
-    subject: install, settings, keys, policies, search, rollout, killed pods, a lost volume, scaling, Helm 4, README's quick start
-    tests: [TestInstall, TestCore, TestHelm4, TestQuickStart]
+    subject: the production profile through a rollout, a killed server, evictions and autoscaling, and the vector workload
+    tests: [TestCore]
+    needs: [metrics-server]
     uses:
       - "q-qdrant: get apps/statefulsets"
       - "q-qdrant: get coordination.k8s.io/leases"
@@ -26,6 +30,10 @@ suites:
       - "q-shepherd: update coordination.k8s.io/leases"
       - "q-shepherd: watch persistentvolumeclaims"
       - "q-shepherd: watch pods"
+  - name: basics
+    subject: settings, keys, policies, a deleted pod, scaling, a lost volume, Helm 4, the quick start
+    tests: [TestInstall, TestLifecycle, TestHelm4, TestQuickStart]
+    uses: []
   - name: disruptions
     subject: the chart without shepherd while pods and nodes go
     tests: [TestDisruptions]
@@ -33,6 +41,7 @@ suites:
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
     tests: [TestShepherdRollouts]
+    needs: [qdrant-root]
     uses: []
   - name: scaling
     subject: peers that come and go under shepherd
@@ -53,6 +62,7 @@ suites:
   - name: autoscaling
     subject: the autoscaler, with shepherd and without
     tests: [TestAutoscaling, TestShepherdAutoscaling, TestPageCache]
+    needs: [metrics-server]
     uses:
       - "q-shepherd: get autoscaling/horizontalpodautoscalers"
   - name: security
@@ -68,20 +78,24 @@ suites:
   - name: upgrades
     subject: the chart and the server from one version to the next, and back
     tests: [TestUpgrades]
+    needs: [qdrant-previous]
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
     tests: [TestProxy, TestTLS, TestManualRestart]
+    needs: [nginx]
     uses:
       - "q-shepherd: get secrets"
       - "q-shepherd: update secrets"
   - name: authorities
     subject: a new certificate authority, of shepherd and of cert-manager
     tests: [TestOwnAuthority, TestCertManager]
+    needs: [nginx]
     uses: []
   - name: backups
     subject: backups under writes and disruptions, their verification, and restores after everything is lost
     tests: [TestBackups]
+    needs: [minio]
     uses:
       - "q-qdrant-backup: create events"
       - "q-qdrant-backup: get apps/statefulsets"
@@ -108,6 +122,7 @@ suites:
   - name: volumes
     subject: volume snapshots and their restores, growth, and volumes whose claims are lost
     tests: [TestVolumes]
+    needs: [csi]
     uses:
       - "q-qdrant-growth: create apps/statefulsets"
       - "q-qdrant-growth: delete apps/statefulsets"
@@ -135,6 +150,7 @@ suites:
   - name: replacements
     subject: peers that move to new volumes, and nodes that are lost with theirs
     tests: [TestReplace, TestLostNodes]
+    needs: [csi]
     uses:
       - "q-shepherd: delete persistentvolumeclaims"
       - "q-shepherd: get persistentvolumes"
@@ -142,6 +158,7 @@ suites:
     subject: what a restart costs, beside the official chart
     onRequest: true
     tests: [TestRestartCost]
+    needs: [qdrant-root]
     uses: []
   - name: soak
     subject: random disruptions, one after the other, for as long as you like

@@ -24,6 +24,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -199,6 +200,7 @@ func TestVolumes(t *testing.T) {
 // requireCSI skips the test where the cluster has no storage driver with snapshots, and none can be installed.
 func requireCSI(t *testing.T, c *cluster.Cluster) cluster.Driver {
 	t.Helper()
+	requireDeclared(t, needs.CSI)
 	driver, err := c.CSIDriver(t.Context())
 	require.NoError(t, err)
 	if driver == (cluster.Driver{}) {

@@ -1,7 +1,7 @@
 // Command suites reads tests/e2e/suites.yaml, the list of the end-to-end suites. Run it from the root of the
 // repository.
 //
-//	suites names           print the names of the suites that run if none is named, one on a line
+//	suites names           print the names of the suites of SUITE=all, one on a line
 //	suites pattern NAME    print the pattern of `go test -run` for the tests of a suite
 //	suites check           fail if a test is in no suite, or if the list names a test that does not exist
 package main

@@ -27,6 +27,8 @@ type Suite struct {
 	Tests []string `yaml:"tests"`
 	// OnRequest keeps the suite out of the list of names.
 	OnRequest bool `yaml:"onRequest"`
+	// Needs names what the tests need beyond kind, Qdrant and shepherd; see tests/internal/needs.
+	Needs []string `yaml:"needs"`
 	// Uses lists permissions, as "account: verb group/resource". The suite fails unless each of them was used.
 	Uses []string `yaml:"uses"`
 }
@@ -57,7 +59,7 @@ func parse(text []byte) (File, error) {
 	return file, nil
 }
 
-// Names returns the names of the suites that run if none is named, in the order of the file.
+// Names returns the names of the suites of SUITE=all, in the order of the file.
 func (f File) Names() []string { return f.names(false) }
 
 func (f File) names(onRequest bool) []string {
