@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # tidy.sh [-diff]: runs `go mod tidy` in every module; with -diff it changes nothing, prints what it would change, and
-# fails if there is anything. The root module requires the version of client/ that is released with it, which cannot be
-# downloaded yet.
+# fails if there is anything. The root module requires a commit of client/, which need not be pushed yet.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scratch=$(mktemp -d)

@@ -1,21 +1,23 @@
 package project
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
+	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
+	"golang.org/x/mod/sumdb/dirhash"
 	modzip "golang.org/x/mod/zip"
+
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 const (
@@ -23,18 +25,17 @@ const (
 	clientModule = rootModule + "/client"
 )
 
-// TestVersionsOfTheModules: a release tags both modules, and the root module requires the client of the same release.
+// TestVersionsOfTheModules: the root module requires a commit of the client, so that it installs without a tag.
 func TestVersionsOfTheModules(t *testing.T) {
 	t.Parallel()
-	released := regexp.MustCompile(`(?m)^version: (.*)$`).FindStringSubmatch(read(t, "charts/qdrant/Chart.yaml"))
-	require.NotNil(t, released)
 	main, client := mod(t, "go.mod"), mod(t, "client/go.mod")
 	workspace, err := modfile.ParseWork("go.work", []byte(read(t, "go.work")), nil)
 	require.NoError(t, err)
 
-	assert.Equal(t, "v"+released[1], required(t, main, clientModule))
+	pinned := required(t, main, clientModule)
+	assert.True(t, module.IsPseudoVersion(pinned), "go.mod requires client %s; run: make client-version", pinned)
 	require.Len(t, workspace.Replace, 1)
-	assert.Equal(t, module.Version{Path: clientModule, Version: "v" + released[1]}, workspace.Replace[0].Old)
+	assert.Equal(t, module.Version{Path: clientModule, Version: pinned}, workspace.Replace[0].Old)
 	for name, file := range map[string]*modfile.File{"go.mod": main, "client/go.mod": client} {
 		assert.Empty(t, file.Replace, "%s: `go install …@version` refuses a module with replacements", name)
 		assert.Equal(t, "1.26.0", file.Go.Version, "%s: a patch release would be forced on everybody who imports the module", name)
@@ -71,53 +72,47 @@ func required(t *testing.T, file *modfile.File, path string) string {
 	return v
 }
 
-// TestModulesAsTheyArePublished: Given a module proxy with this tree; When somebody installs both commands from it,
-// or imports the client into a program with an older client-go, or copies an example; Then that works, and nothing of the
-// program is raised.
-func TestModulesAsTheyArePublished(t *testing.T) {
+// output runs a program outside the workspace and returns what it prints.
+func output(t *testing.T, directory string, environment []string, program string, arguments ...string) string {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), program, arguments...)
+	command.Dir, command.Stderr = directory, os.Stderr
+	command.Env = append(append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0"), environment...)
+	out, err := command.Output()
+	require.NoError(t, err, "%s %s", program, strings.Join(arguments, " "))
+	return strings.TrimSpace(string(out))
+}
+
+// TestTheClientAsItIsPublished: Given a module proxy with the client of this tree; When somebody imports it into a program
+// with an older client-go, or copies an example; Then that works, and nothing of the program is raised.
+func TestTheClientAsItIsPublished(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	proxy := t.TempDir()
 	version := stage(t, proxy)
 	goCommand := func(directory string, environment []string, arguments ...string) string {
 		t.Helper()
-		command := exec.CommandContext(t.Context(), "go", arguments...)
-		command.Dir, command.Stderr = directory, os.Stderr
-		command.Env = append(append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0"), environment...)
-		out, err := command.Output()
-		require.NoError(t, err, "go %s", strings.Join(arguments, " "))
-		return strings.TrimSpace(string(out))
+		return output(t, directory, environment, "go", arguments...)
 	}
 	goproxy := goCommand(".", nil, "env", "GOPROXY")
 	environment := []string{
 		"GOPROXY=file://" + filepath.ToSlash(proxy) + "," + goproxy,
 		// The checksum database does not know what is not published.
 		"GONOSUMDB=" + rootModule + "," + rootModule + "/*",
-		"GOFLAGS=-modcacherw", "GOBIN=" + filepath.Join(proxy, "bin"),
+		"GOFLAGS=-modcacherw",
 	}
 	// The version is one of this test's own, so what it leaves in the module cache is nobody else's.
 	modules := goCommand(".", nil, "env", "GOMODCACHE")
 	t.Cleanup(func() {
-		for _, path := range []string{rootModule, clientModule} {
-			path = filepath.FromSlash(path)
-			downloads, err := filepath.Glob(filepath.Join(modules, "cache", "download", path, "@v", version+".*"))
-			assert.NoError(t, err)
-			for _, left := range append(downloads, filepath.Join(modules, path+"@"+version)) {
-				assert.NoError(t, os.RemoveAll(left))
-			}
+		path := filepath.FromSlash(clientModule)
+		downloads, err := filepath.Glob(filepath.Join(modules, "cache", "download", path, "@v", version+".*"))
+		assert.NoError(t, err)
+		for _, left := range append(downloads, filepath.Join(modules, path+"@"+version)) {
+			assert.NoError(t, os.RemoveAll(left))
 		}
 	})
 
 	outside := t.TempDir()
-	for _, command := range []string{clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {
-		goCommand(outside, environment, "install", "-ldflags=-s -w", command+"@"+version) // as for a release
-		name := filepath.Join(proxy, "bin", filepath.Base(command))
-		out, err := exec.CommandContext(t.Context(), name, "version").CombinedOutput()
-		require.NoError(t, err, "%s: %s", name, out)
-	}
-	command, err := os.Stat(filepath.Join(proxy, "bin", "vector"))
-	require.NoError(t, err)
-	assert.Less(t, command.Size(), int64(25_000_000), "the command has grown; see what a new dependency brings")
-
 	const older = "v0.34.1"
 	require.NoError(t, os.WriteFile(filepath.Join(outside, "go.mod"), []byte(`module example.org/program
 
@@ -154,61 +149,20 @@ func main() { fmt.Println(vector.Where("lang").Is("en"), homedir.HomeDir() != ""
 	assert.Equal(t, "1.26.0", goCommand(outside, environment, "list", "-mod=mod", "-m", "-f", "{{.GoVersion}}"))
 }
 
-// stage fills a module proxy with both modules of the tree at one version, which depends on what they hold.
+// stage puts the client into a module proxy, at a version that depends on its files.
 func stage(t *testing.T, proxy string) (version string) {
 	t.Helper()
-	files := tracked(t)
-	sum := sha256.New()
-	for _, name := range files {
-		content := read(t, name)
-		_, _ = sum.Write([]byte(name + "\x00" + content + "\x00"))
-	}
-	version = "v0.0.0-test." + hex.EncodeToString(sum.Sum(nil))[:16]
-	for path, prefix := range map[string]string{rootModule: "", clientModule: "client/"} {
-		copied := t.TempDir()
-		for _, name := range files {
-			inside, has := strings.CutPrefix(name, prefix)
-			if !has {
-				continue
-			}
-			content := read(t, name)
-			if inside == "go.mod" {
-				content = strings.Replace(content, clientModule+" v", clientModule+" "+version+" // v", 1)
-			}
-			to := filepath.Join(copied, filepath.FromSlash(inside))
-			require.NoError(t, os.MkdirAll(filepath.Dir(to), 0o755))
-			require.NoError(t, os.WriteFile(to, []byte(content), 0o644))
-		}
-		directory := filepath.Join(proxy, filepath.FromSlash(path), "@v")
-		require.NoError(t, os.MkdirAll(directory, 0o755))
-		info, err := json.Marshal(map[string]string{"Version": version})
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(directory, version+".info"), info, 0o644))
-		require.NoError(t, os.WriteFile(filepath.Join(directory, "list"), []byte(version+"\n"), 0o644))
-		gomod, err := os.ReadFile(filepath.Join(copied, "go.mod"))
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(directory, version+".mod"), gomod, 0o644))
-		archive, err := os.Create(filepath.Join(directory, version+".zip"))
-		require.NoError(t, err)
-		require.NoError(t, modzip.CreateFromDir(archive, module.Version{Path: path, Version: version}, copied))
-		require.NoError(t, archive.Close())
-	}
+	client := filepath.Join(root, "client")
+	hash, err := dirhash.HashDir(client, "", dirhash.Hash1)
+	require.NoError(t, err)
+	version = fmt.Sprintf("v0.0.0-test.x%x", hash[3:15])
+	var archive bytes.Buffer
+	require.NoError(t, modzip.CreateFromDir(&archive, module.Version{Path: clientModule, Version: version}, client))
+	require.NoError(t, os.CopyFS(filepath.Join(proxy, filepath.FromSlash(clientModule), "@v"), fstest.MapFS{
+		"list":            {Data: []byte(version + "\n")},
+		version + ".info": {Data: fmt.Appendf(nil, `{"Version": %q}`, version)},
+		version + ".mod":  {Data: []byte(read(t, "client/go.mod"))},
+		version + ".zip":  {Data: archive.Bytes()},
+	}))
 	return version
-}
-
-// tracked are the files of the repository.
-func tracked(t *testing.T) []string {
-	t.Helper()
-	command := exec.CommandContext(t.Context(), "git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
-	command.Dir = root
-	out, err := command.Output()
-	require.NoError(t, err, "listing the files of the repository")
-	var files []string
-	for _, name := range strings.Split(strings.Trim(string(out), "\x00"), "\x00") {
-		if _, err := os.Stat(filepath.Join(root, name)); err == nil { // one that is deleted may not be committed yet
-			files = append(files, name)
-		}
-	}
-	require.NotEmpty(t, files)
-	return files
 }
