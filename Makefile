@@ -1,6 +1,6 @@
 MAKEFLAGS += --warn-undefined-variables --no-builtin-rules
-SHELL := /bin/bash
-.SHELLFLAGS := -euo pipefail -c
+# Not in .SHELLFLAGS, which make 3.81 of macOS ignores.
+SHELL := /bin/bash -euo pipefail
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .DEFAULT_GOAL := help
@@ -37,6 +37,9 @@ RUN ?= .
 SUITE ?=
 # Packages to test instead of those of the target. Tools that only the packages of the target need are not built then.
 PACKAGES ?=
+# Whether RUN or PACKAGES selects tests.
+named := $(if $(PACKAGES)$(filter-out .,$(RUN)),yes)
+SHORT ?=
 FULL ?=
 KEEP ?=
 OCI_REGISTRY ?=
@@ -55,9 +58,10 @@ TOGETHER = $(if $(filter .,$(RUN)),,-together)
 comma := ,
 
 # $(call gotest,NAME,FLAGS AND PACKAGES,ENVIRONMENT) is one test run. It always succeeds; the summary reports failures.
+# `make lint` runs vet, which here would analyse every dependency again.
 define gotest
 mkdir -p $(RESULTS); rm -f $(RESULTS)/$(1).json $(RESULTS)/$(1).exit; code=0; \
-$(3) gotestsum --format $(or $(GOTESTSUM_FORMAT),pkgname-and-test-fails) --jsonfile $(RESULTS)/$(1).json -- -count=1 $(2) || code=$$?; \
+$(3) gotestsum --format $(or $(GOTESTSUM_FORMAT),pkgname-and-test-fails) --hide-summary=skipped --jsonfile $(RESULTS)/$(1).json -- -count=1 -vet=off $(2) || code=$$?; \
 echo $$code >$(RESULTS)/$(1).exit
 endef
 
@@ -65,12 +69,12 @@ endef
 
 .PHONY: help
 help: ## Show this list.
-	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  \033[36m%-14s\033[0m %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  \033[36m%-18s\033[0m %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 ##@ Use it
 
 .PHONY: up down compose-up compose-down
-up: $(BIN)/kubectl ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (with QDRANT_BIN=/path/to/qdrant real servers); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
+up: preflight-up $(BIN)/kubectl ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (it downloads Qdrant, unless QDRANT_BIN=/path/to/qdrant or QDRANT_DOWNLOAD=0); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
 	@go run ./tools/up
 
 down: ## Delete everything that `make up` created.
@@ -84,12 +88,13 @@ compose-down: ## Stop the compose stack and keep its volumes.
 
 ##@ Develop
 
-.PHONY: kubernetes tools generate golden lint vulncheck verify image package publish
-kubernetes: ## Compile the control plane for `make test` and for `make up` without Docker. The first time takes about six minutes.
+.PHONY: kubernetes tools cluster-tools generate golden lint vulncheck verify image package publish
+kubernetes: ## Compile the control plane for `make test-all` and for `make up` without Docker. The first time takes about six minutes.
 	@echo "building tools/localkube; the first time takes several minutes"
 	go run ./tools/localkube
 
-tools: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.kind-$(KIND_VERSION) $(BIN)/.gotestsum-$(GOTESTSUM_VERSION) $(BIN)/kubectl $(BIN)/helm4 ## Build the pinned tools into bin/.
+cluster-tools: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.kind-$(KIND_VERSION) $(BIN)/kubectl
+tools: cluster-tools $(BIN)/.gotestsum-$(GOTESTSUM_VERSION) $(BIN)/helm4 ## Build the pinned tools into bin/.
 
 generate: ## Generate the chart's schema and values table from values.yaml, copy the examples into the README of client/vector, and write the reference of both commands and the version of Qdrant.
 	go run ./tools/gen
@@ -129,14 +134,17 @@ image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEP
 package: $(BIN)/.helm-$(HELM_VERSION) ## Package the chart, with the profiles, into dist/.
 	scripts/package.sh dist
 
-publish: package ## Push the shepherd image and the chart to an OCI registry: OCI_REGISTRY=registry.example.org/charts.
+publish: preflight-registry package ## Push the shepherd image and the chart to an OCI registry: OCI_REGISTRY=registry.example.org/charts.
 	scripts/publish.sh "$(OCI_REGISTRY)"
 
 ##@ Release
 
 VERSION ?=
-.PHONY: release-artifacts changelog-section registry-login
-release-artifacts: $(BIN)/.helm-$(HELM_VERSION) ## Build the archives of a release into dist/release. VERSION=v1.2.3 must be the version of the chart.
+.PHONY: client-version release-artifacts changelog-section registry-login
+client-version: ## Make go.mod require the last commit that changed client/, with which `go install` builds shepherd.
+	scripts/client-version.sh
+
+release-artifacts: preflight-tar $(BIN)/.helm-$(HELM_VERSION) ## Build the archives of a release into dist/release. VERSION=v1.2.3 must be the version of the chart.
 	scripts/release.sh "$(VERSION)"
 
 changelog-section: ## Print the section of CHANGELOG.md for a release: VERSION=v1.2.3.
@@ -147,24 +155,42 @@ registry-login: ## Log in to OCI_REGISTRY with the environment variables REGISTR
 
 ##@ Test
 
-.PHONY: test test-unit test-render test-controlplane test-compose test-e2e
+.PHONY: test test-short test-all test-unit test-render test-controlplane test-compose test-e2e
 TESTS_OF_GO := test render controlplane $(if $(PACKAGES),,envtest)
 gotestsum := $(BIN)/.gotestsum-$(GOTESTSUM_VERSION)
 helm := $(BIN)/.helm-$(HELM_VERSION)
 
-test: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go. The first time compiles Kubernetes.
+test: $(if $(named),test-all,test-short) ## Run the unit and render tests, without the slow ones. RUN=pattern or PACKAGES selects among those of test-all.
+
+# Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
+# or kubectl. slowtest.Skip marks single tests in the others.
+SLOW := ./tests/gate ./tests/publish ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
+  ./internal/local/helm ./internal/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues
+# $(call except,PACKAGES) prints all other packages.
+except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
+# Prints the packages whose code or tests start a goroutine.
+concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(SLOW) $(WITHOUT_RACE))) | \
+  while read -r package directory; do if grep -qE '^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc)\(' "$$directory"/*.go; then echo "$$package"; fi; done
+# One run of `go test`. With the race detector, the concurrent packages have a second one to themselves.
+test-short: $(gotestsum)
+	@echo "compiling and testing; the first time takes several minutes"; \
+	raced="$(if $(race),$(or $(PACKAGES),$$($(concurrent))))"; packages="$(or $(PACKAGES),$$($(call except,$(SLOW) $$raced)))"; \
+	$(call gotest,test,-short -timeout 20m $$packages,); \
+	$(if $(race),$(call gotest,race,-race -short -timeout 20m $$raced,CGO_ENABLED=1);) \
+	$(SUMMARY) -note "deeper layers: make test-all (Go only), make test-compose and make test-e2e (Docker)" $(RESULTS)/test.json $(if $(race),$(RESULTS)/race.json)
+
+test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go. The first time compiles Kubernetes.
 	@failed=0; rm -f $(foreach name,$(TESTS_OF_GO),$(RESULTS)/$(name).json $(RESULTS)/$(name).exit); \
 	for suite in unit render controlplane; do $(MAKE) --no-print-directory test-$$suite SUMMARY=: || failed=1; done; \
-	go run ./tools/summary $(TOGETHER) $(TESTS_OF_GO:%=$(RESULTS)/%.json) || failed=1; \
-	echo "not run, because they need Docker: make test-compose test-e2e"; \
+	go run ./tools/summary -note "deeper layers: make test-compose and make test-e2e (Docker)" $(TOGETHER) $(TESTS_OF_GO:%=$(RESULTS)/%.json) || failed=1; \
 	exit $$failed
 
 test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pattern, RACE=1, QDRANT_BIN=/path/to/qdrant to include the tests on real servers).
-	@packages="$(or $(PACKAGES),$$(go list ./... ./client/... | grep -vxFf <(go list $(WITHOUT_RACE) ./internal/local/helm ./internal/local/up)))"; \
+	@packages="$(or $(PACKAGES),$$($(call except,$(WITHOUT_RACE) ./internal/local/helm ./internal/local/up)))"; \
 	$(call gotest,test,$(race) -timeout 60m -run '$(RUN)' $$packages,$(if $(race),CGO_ENABLED=1)); \
 	$(SUMMARY) $(RESULTS)/test.json
 
-# These have no concurrency of their own. With the race detector, Helm, Prometheus and terratest take minutes to compile, and
+# These have no concurrency of their own. With the race detector, Helm and Prometheus take minutes to compile, and
 # the random clusters of internal/shepherd/plan ten times as long.
 # internal/local/helm and internal/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
 # although internal/local/up has concurrency.
@@ -177,10 +203,10 @@ test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tes
 
 # The nested module is compiled as internal/local/controlplane does it; otherwise all of Kubernetes would be compiled
 # again.
-test-controlplane: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Test the chart with a real Kubernetes control plane, without Docker (RUN=pattern).
+test-controlplane: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Test the chart with a real Kubernetes control plane, without Docker (RUN=pattern; SHORT=1 leaves out the slow tests and tests/up).
 	@$(if $(PACKAGES),,assets=$$(go run ./tools/localkube); \
 	(cd tools/kubernetes && export KUBEBUILDER_ASSETS=$$assets GOWORK=off && $(call gotest,envtest,-timeout 60m -run '$(RUN)' .,)) & envtest=$$!;) \
-	$(call gotest,controlplane,-tags controlplane -ldflags=-w -p 4 -parallel 12 -timeout 60m -run '$(RUN)' $(or $(PACKAGES),./internal/local/... ./tests/controlplane/... ./tests/up/...),); \
+	$(call gotest,controlplane,-tags controlplane -ldflags=-w -p 4 -parallel 12 $(if $(SHORT),-short -timeout 20m,-timeout 60m) -run '$(RUN)' $(or $(PACKAGES),./internal/local/... ./tests/controlplane/... $(if $(SHORT),,./tests/up/...)),); \
 	$(if $(PACKAGES),,wait $$envtest;) \
 	$(SUMMARY) $(TOGETHER) $(RESULTS)/controlplane.json $(if $(PACKAGES),,$(RESULTS)/envtest.json)
 
@@ -190,18 +216,17 @@ random-values: $(gotestsum) ## Render RANDOM_VALUES random values (10,000 by def
 	$(call gotest,random-values,-tags controlplane -ldflags=-w -timeout 180m -run '^TestTheAPIServerTakesWhatTheSchemaLetsThrough$$' ./tests/controlplane/...,); \
 	$(SUMMARY) $(RESULTS)/random-values.json
 
-test-compose: $(gotestsum) $(if $(PACKAGES),,image) ## Test the compose stack, and each alert by its fault (RUN=pattern). Needs Docker.
+test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern). Needs Docker.
 	@$(call gotest,compose,-tags compose -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... ./tests/alerts/...),); \
 	$(SUMMARY) $(RESULTS)/compose.json
 
 # One test run for each suite, with its name in E2E_SUITE. With RUN or PACKAGES there is one run, named SUITE or "all".
-named := $(if $(PACKAGES)$(filter-out .,$(RUN)),yes)
 asked := $(subst $(comma), ,$(SUITE))
 # The results of a second run would replace those of the first.
 $(if $(filter-out $(words $(sort $(asked))),$(words $(asked))),$(error a suite is named twice in SUITE=$(SUITE)))
-test-e2e: $(if $(PACKAGES),$(gotestsum),tools image) ## Run the end-to-end suites on kind clusters (SUITE=core,scaling; all by default; RUN=pattern runs in the cluster of SUITE; FULL=1 searches 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
-	@suites="$(or $(asked),$(if $(named),all,$$(go run ./tools/suites names)))"; \
-	$(if $(named),,for suite in $$suites; do go run ./tools/suites pattern $$suite >/dev/null || exit 2; done;) \
+suites = $(if $(named),$(or $(asked),all),$(patsubst all,$$(go run ./tools/suites names),$(or $(asked),core)))
+test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-to-end suite core on a kind cluster (SUITE=scaling,losses or SUITE=all runs others; RUN=pattern runs in the cluster of SUITE; FULL=1 searches 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
+	@suites="$(suites)"; \
 	files=; for suite in $$suites; do \
 		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
@@ -210,10 +235,16 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),tools image) ## Run the end-to-end suite
 	done; \
 	$(SUMMARY) -table $$files
 
+# The nodes of an existing cluster pull for themselves.
+.PHONY: e2e-images
+e2e-images: preflight-e2e
+	@$(if $(named),,for suite in $(suites); do go run ./tools/suites pattern $$suite >/dev/null || exit 2; done;) \
+	[ -z "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $(if $(named),,$(suites))
+
 MINUTES ?= 10
 .PHONY: soak
 soak: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),standard-verbose)
-soak: tools image ## Run random disruptions on a kind cluster for MINUTES, and check that no data is lost. SEED=number repeats those of an earlier run. Needs Docker.
+soak: preflight-e2e tools image ## Run random disruptions on a kind cluster for MINUTES, and check that no data is lost. SEED=number repeats those of an earlier run. Needs Docker.
 	@export E2E_SUITE=soak SOAK_SEED=$(SEED) SOAK_MINUTES=$(MINUTES); \
 	$(call gotest,soak,-tags e2e -timeout $$(($(MINUTES) + 60))m -run '^TestSoak$$' ./tests/e2e/...,); \
 	$(SUMMARY) -table $(RESULTS)/soak.json
@@ -229,15 +260,22 @@ bench-files: ## Load files of 3 GB with the command vector, and write docs/bench
 	go build -o $(BIN)/vector -ldflags "-s -w" ./client/cmd/vector
 	$(BIN)/bench files --docs docs $(ARGS)
 
+.PHONY: bench-observe
+bench-observe: ## Measure and bound the processor time in which shepherd observes large clusters.
+	go test -run '^$$' -bench '^BenchmarkLook$$' -benchtime 1x ./internal/shepherd/tend
+
 FUZZTIME ?= 60s
-.PHONY: fuzz images qdrant-binary e2e-matrix
+.PHONY: fuzz images programs qdrant-binary e2e-matrix
 fuzz: ## Run each fuzz target for FUZZTIME.
 	scripts/fuzz.sh "$(FUZZTIME)"
 
-images: ## Pull the images for the compose and e2e suites, including E2E_QDRANT_IMAGE if set. Needs Docker.
-	scripts/images.sh
+images: preflight-docker ## Pull the images for the compose and e2e suites, or for those of SUITE. Needs Docker.
+	scripts/images.sh $(or $(asked),--compose all)
 
-qdrant-binary: ## Copy the server from its image to bin/qdrant, for QDRANT_BIN. Needs Docker.
+programs: ## Install the missing programs of the tests of backups and of the proxy into bin/. Needs micromamba or conda.
+	scripts/programs.sh $(BIN)
+
+qdrant-binary: preflight-linux preflight-docker ## Copy the server from its image to bin/qdrant, for QDRANT_BIN. Needs Docker.
 	scripts/qdrant-binary.sh $(BIN)/qdrant
 
 e2e-matrix: ## Write the names of the e2e suites as an output of a GitHub workflow.
@@ -245,6 +283,10 @@ e2e-matrix: ## Write the names of the e2e suites as an output of a GitHub workfl
 	printf 'names=[%s]\n' "$$names" >>"$${GITHUB_OUTPUT:-/dev/stdout}"
 
 ##@ Tools
+
+# The first prerequisite of a target that cannot work on every machine, so that it fails before it builds anything.
+preflight-%:
+	@scripts/preflight.sh $*
 
 # Compile all Go code with the same settings, so that tools, tests and `go run` share the build cache. Therefore neither
 # -trimpath nor cgo (which only the race detector needs) is used. Linker flags can differ.

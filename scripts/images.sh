@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
-# Pulls the images for the compose and e2e suites. kind pulls its node image itself.
+# images.sh [--compose] [SUITE...] pulls the images that all e2e suites share, and those that tests/e2e/suites.yaml lists
+# for the given ones. "all" is every suite, and --compose adds the compose stack. It tries every image before it fails.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-{
-  [ -z "${E2E_QDRANT_IMAGE:-}" ] || echo "$E2E_QDRANT_IMAGE"
-  # All images of the tests except shepherd's, which is in no registry.
-  sed -n 's/^\t[A-Za-z]* *= "\(.*\)"$/\1/p' tests/internal/images/images.go | grep -v ':dev$'
-  sed -n 's/^ *image: //p' compose/compose.yaml compose/compose.monitoring.yaml
-} | sort --unique | while read -r image; do
-  docker image inspect "$image" >/dev/null 2>&1 || docker pull "$image"
+images=''
+if [ "${1:-}" = --compose ]; then
+  images=$(sed -n 's/^ *image: //p' compose/compose.yaml compose/compose.monitoring.yaml compose/compose.proxy.yaml)
+  shift
+fi
+images+=" $(go run ./tests/listimages "$@")"
+missing=''
+for image in $images; do
+  docker image inspect "$image" >/dev/null 2>&1 || docker pull "$image" || missing+=" $image"
 done
+[ -z "$missing" ] || { echo "cannot pull$missing; check the network, or use docker load" >&2; exit 1; }

@@ -1,4 +1,4 @@
-# All checks of a change except the e2e suites. Each step is a make target, so that it also runs locally.
+# The checks of each change, except the e2e suites. Each step is a make target, so that it also runs locally.
 name: ci
 on:
   pull_request:
@@ -36,11 +36,14 @@ jobs:
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with: {persist-credentials: false}
+        # go.mod requires an earlier commit of client/.
+        with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
       - run: make qdrant-binary
+      - run: make programs
       - run: make test
+      - run: make test-controlplane SHORT=1
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with: {name: test, path: artifacts/, if-no-files-found: ignore}
@@ -53,6 +56,7 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
       - run: make images
+      - run: make programs
       - run: make test-compose
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

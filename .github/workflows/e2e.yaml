@@ -32,12 +32,14 @@ jobs:
         suite: ${{ fromJSON(needs.suites.outputs.names) }}
     env:
       SUITE: ${{ matrix.suite }}
+      E2E_INSTALL_CSI: ${{ github.workspace }}/scripts/install-csi.sh
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
       - run: make images
+      - run: make programs
       - run: make test-e2e
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

@@ -1,4 +1,5 @@
-# Checks that take too long for every change: the oldest and newest versions, fuzzing, arm64 and vulnerable calls.
+# Checks that take too long for every change: the oldest and newest versions, fuzzing, the slow tests, arm64 and
+# vulnerable calls.
 name: nightly
 on:
   schedule:
@@ -12,7 +13,7 @@ concurrency:
 jobs:
   versions:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -25,7 +26,7 @@ jobs:
         # The commands that `make tools` builds.
         helm: [helm, helm4]
     env:
-      SUITE: core
+      SUITE: core,basics
       HELM: ${{ matrix.helm }}
       KIND_NODE_IMAGE: ${{ matrix.node }}
       E2E_QDRANT_IMAGE: docker.io/qdrant/qdrant:${{ matrix.qdrant }}-unprivileged
@@ -51,18 +52,26 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with: {name: fuzz, path: '**/testdata/fuzz/', if-no-files-found: ignore}
-  arm64:
-    runs-on: ubuntu-24.04-arm
+  test-all:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     env:
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with: {persist-credentials: false}
+        # go.mod requires an earlier commit of client/.
+        with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
       - run: make qdrant-binary
-      - run: make test
+      - if: runner.arch == 'X64' # the other runner has no conda
+        run: make programs
+      - run: make test-all
+      - run: make bench-observe
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

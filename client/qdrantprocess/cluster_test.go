@@ -72,7 +72,7 @@ func TestASingleServer(t *testing.T) {
 
 func TestAServerThatCannotStartSaysWhy(t *testing.T) {
 	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary")
+		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
 	}
 	cluster := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true})
 	server := cluster.Servers[0]

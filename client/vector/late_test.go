@@ -75,6 +75,9 @@ func (n plainDraft) rev() int { return n.Rev }
 // document several times; Then a type with a version keeps the newest, in 1,000 runs. Without a version some runs end
 // with an older one: the network does what it should.
 func TestLateWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIP: slow; run: make test-all")
+	}
 	t.Parallel()
 	const runs, last = 1000, 4
 	versioned := func(id uint64, rev int) draft { return draft{id, []float32{1}, rev} }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -51,6 +52,7 @@ type installed struct {
 // TestScale fills one namespace with releases, and looks at how what each takes grows with those that are there. Tend knows the pods and
 // claims of its whole namespace, so that this is the worst case for it. It runs alone: the figures are of an idle machine.
 func TestScale(t *testing.T) {
+	slowtest.Skip(t)
 	namespace := namespace(t)
 	values := scenario(t, "values-prod.yaml", scaleValues)
 	all := releases()

@@ -18,6 +18,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // call is a program and its arguments; what a shell would expand is an x.
@@ -185,6 +186,7 @@ func made(makefile []byte, arguments []string) error {
 
 // TestCommands is not parallel: kubectl's packages have variables of their own.
 func TestCommands(t *testing.T) {
+	slowtest.Skip(t)
 	known, checked := newPrograms(t), 0
 	for name, d := range documents(t) {
 		for _, b := range d.blocks {
@@ -208,6 +210,7 @@ func TestCommands(t *testing.T) {
 }
 
 func TestCommandsThatDoNotExistAreFound(t *testing.T) {
+	slowtest.Skip(t)
 	known := newPrograms(t)
 	for _, test := range []struct{ text, want string }{
 		{"helm upgrade q oci://REGISTRY/qdrant -f values.yaml --set a.b=c", ""},

@@ -27,6 +27,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 const examples = "docs/client/examples"
@@ -117,6 +118,7 @@ func models(t *testing.T, list []article) string {
 // TestExampleRAG: Given labelled texts; When the example has indexed them; Then a hybrid search finds the text for a title
 // better than a search by vectors or by words alone, and the language model hears of it.
 func TestExampleRAG(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true}).Servers[0]
 	list := articles(t)
@@ -192,6 +194,7 @@ func TestExampleRAG(t *testing.T) {
 
 // TestExampleLoad: Given a load that was stopped; When it runs again; Then it continues, and all documents are there.
 func TestExampleLoad(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true}).Servers[0]
 	const documents = 200_000
@@ -240,6 +243,7 @@ func TestExampleLoad(t *testing.T) {
 // TestExampleService: Given two processes of the service and two tenants; When they store, search, list and delete; Then
 // each sees only its own documents, and pages may come from different processes.
 func TestExampleService(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true}).Servers[0]
 	service := example(t, "service", server, "DIMENSIONS=2", "TOKENS=a=ann,b=bob,c=ann/c", "ADDRESS=localhost:0")

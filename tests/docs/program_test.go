@@ -12,12 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 var programBlock = regexp.MustCompile("(?s)<!-- program -->\n```go\n(.*?)```")
 
 // TestTheProgramOfTheClientsPageRuns as it stands on the page.
 func TestTheProgramOfTheClientsPageRuns(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join(root, "docs", "client", "README.md"))
 	require.NoError(t, err)

@@ -66,7 +66,7 @@ func try(t *testing.T, environ []string, command ...string) (int, string) {
 	c.Dir = root
 	for _, variable := range os.Environ() {
 		switch name, _, _ := strings.Cut(variable, "="); name {
-		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT":
+		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "SHORT", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT":
 		default:
 			c.Env = append(c.Env, variable)
 		}
@@ -102,7 +102,8 @@ func TestTargets(t *testing.T) {
 		{"test-unit", "3 passed", 1},
 		{"test-compose", "3 passed", 1},
 		{"test-e2e", "3 passed", 1},
-		{"test", "9 passed", 3},
+		{"test-short", "3 passed", 1},
+		{"test", "9 passed", 3}, // with PACKAGES it is test-all
 	} {
 		t.Run(target.name, func(t *testing.T) {
 			t.Run("well", func(t *testing.T) { // the first one also builds gotestsum, if nobody has
@@ -191,7 +192,7 @@ func TestCIRun(t *testing.T) {
 	}
 	t.Run("well", func(t *testing.T) {
 		t.Parallel()
-		code, out := run(t, lab, broken+"passes", "test", "compose", "e2e")
+		code, out := run(t, lab, broken+"passes", "test", "controlplane", "compose", "e2e")
 		assert.Equal(t, 0, code, out)
 		assert.Empty(t, failures(out))
 		assert.Regexp(t, `(?m)^\d+ passed, 0 failed, 0 skipped\n\z`, out)
@@ -211,7 +212,7 @@ func TestCIRun(t *testing.T) {
 			assert.Regexp(t, `(?m)^\d+ passed, [1-9]\d* failed, 0 skipped\n\z`, out)
 		})
 	}
-	for _, section := range []string{"test", "e2e"} {
+	for _, section := range []string{"test", "controlplane", "e2e"} {
 		t.Run("a_failure_in_"+section, func(t *testing.T) {
 			t.Parallel()
 			code, out := run(t, noLab, broken+"parent", section)
@@ -270,6 +271,17 @@ func TestCIRunLooksForDocker(t *testing.T) {
 	}
 }
 
+func TestCIRunEndsASectionThatHangs(t *testing.T) {
+	t.Parallel()
+	// The child ignores SIGTERM, and holds a lock for as long as it lives.
+	lock := flock.New(filepath.Join(t.TempDir(), "lock"))
+	path := programs(t, map[string]string{"make": "(trap '' TERM; flock " + lock.Path() + " sleep 3600) & wait"})
+	code, out := try(t, []string{path, "CI_LAB=/nowhere", "CI_DEADLINE=2", "RESULTS=" + t.TempDir()}, "bash", ".ci/run", "lint", "verify")
+	assert.NotZero(t, code, out)
+	assert.Contains(t, out, "lint has exceeded its deadline of 2 seconds\nFAILED: lint\n\n== verify")
+	assert.Eventually(t, func() bool { free, _ := lock.TryLock(); return free }, longest, 10*time.Millisecond)
+}
+
 func TestCIRunCleansOnlyWhatIsItsOwn(t *testing.T) {
 	t.Parallel()
 	log, caches, temporary := filepath.Join(t.TempDir(), "log"), t.TempDir(), t.TempDir()
@@ -291,6 +303,7 @@ func TestCIRunCleansOnlyWhatIsItsOwn(t *testing.T) {
 		"kind": `[ "$1" = get ] && printf 'qdrant-e2e-0a1b\nqdrant-e2e-young\nqdrant-e2e-killed\nqdrant-e2e-running\nmine\nmy-qdrant-e2e-x\n' || echo "kind $*" >>` + log,
 		"docker": `case "$*" in
 info*) echo /;;
+ps*qdrant-test-*) echo old-stack young-stack;;
 inspect*young*|inspect*killed*|inspect*running*) date --utc +%FT%TZ;;
 inspect*) echo 2026-01-02T03:04:05.678901234Z;;
 *dangling=true*title=shepherd*) echo 0123abcd;;
@@ -304,7 +317,7 @@ esac`,
 	assert.Contains(t, out, "WARNING: 14 GB are free on the disk of /")
 	did, err := os.ReadFile(log)
 	require.NoError(t, err)
-	assert.Equal(t, "kind delete cluster --name qdrant-e2e-0a1b\nkind delete cluster --name qdrant-e2e-killed\ndocker image rm 0123abcd\ndocker image rm qdrant-shepherd:old\n", string(did))
+	assert.Equal(t, "kind delete cluster --name qdrant-e2e-0a1b\nkind delete cluster --name qdrant-e2e-killed\ndocker image rm 0123abcd\ndocker image rm qdrant-shepherd:old\ndocker rm --force old-stack\n", string(did))
 	names := func(dir string) (names []string) {
 		entries, err := os.ReadDir(dir)
 		require.NoError(t, err)

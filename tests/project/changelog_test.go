@@ -8,9 +8,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 func TestChangelogSection(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "CHANGELOG.md")
 	require.NoError(t, os.WriteFile(log, []byte(`# Changelog

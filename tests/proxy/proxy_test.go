@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -208,13 +209,13 @@ func TestIDs(t *testing.T) {
 func TestTheLimitOfAKey(t *testing.T) {
 	t.Parallel()
 	n := start(t, serve(t), "limits: {requestsPerSecondOfKey: 1, burst: 5}")
-	refused := 0
+	refused, began := 0, time.Now()
 	for i := range 40 {
 		if call(t, http.DefaultClient, "GET", "http://"+n.http+"/collections", nil, "Authorization", fmt.Sprint("Bearer ", i)).StatusCode == http.StatusTooManyRequests {
 			refused++
 		}
 	}
-	assert.Greater(t, refused, 20)
+	assert.LessOrEqual(t, float64(40-refused), 7+time.Since(began).Seconds(), "the first request, the burst, and one in each second that began")
 }
 
 // TestNothingIsStored: Given a client that sends a body slowly; When the proxy has most of it; Then it is in no file,

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -48,6 +49,7 @@ func TestHelm4RendersTheSameBytes(t *testing.T) {
 
 // Values that look odd and are allowed are no more refused by Helm 4 than by Helm 3, and nor is a single changed value.
 func TestHelm4AcceptsWhatHelm3Does(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	cases := maps.Clone(odd)
 	for path, values := range changed {

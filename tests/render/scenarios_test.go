@@ -15,6 +15,7 @@ import (
 	"helm.sh/helm/v3/pkg/lint"
 	"helm.sh/helm/v3/pkg/lint/support"
 
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/golden"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
@@ -109,6 +110,7 @@ func TestSameValuesRenderTheSameBytes(t *testing.T) {
 
 // Every scenario renders the same on every Kubernetes that the chart supports: a difference between two minors would stand here, in a table.
 func TestKubernetesVersions(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	for _, s := range allScenarios(t) {
 		newest, err := chart.Files(t, s.values, s.options...)

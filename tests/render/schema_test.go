@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -32,6 +33,7 @@ func valuesAt(t *testing.T, path string, value any) string {
 
 // Every key, once with a value of a type that it is not of: the message has the key in it.
 func TestMistypedKeysAreRefused(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	top := 0
 	for _, key := range declared(t) {
@@ -72,6 +74,7 @@ func TestDefaultsOfAnOlderChart(t *testing.T) {
 }
 
 func TestEveryClosedObjectIsClosed(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	found := 0
 	for _, key := range declared(t) {
@@ -89,6 +92,7 @@ func TestEveryClosedObjectIsClosed(t *testing.T) {
 
 // Helm takes a key that is null away before it looks at the schema. Where null is no value, that must not pass for 0, false or nothing.
 func TestKeysThatMustNotBeNull(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	found := 0
 	for _, key := range declared(t) {
@@ -425,6 +429,7 @@ func loadedSchema(t *testing.T) map[string]any {
 // A key that changes nothing is dead, or a template has a typo. So each is changed, in a release that has everything turned on,
 // and something else has to be rendered.
 func TestEveryKeyIsUsed(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	// Alerts and dashboards are long, and only keys of their own change them.
 	const short = "\nmetrics: {prometheusRule: {enabled: false}, dashboard: {enabled: false}}\n"

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -223,6 +224,7 @@ func TestContradictionsAreRefused(t *testing.T) {
 
 // A rule of _validate.tpl that no case breaks may be one that nothing breaks.
 func TestEveryRuleIsBroken(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	template, err := os.ReadFile(filepath.Join(chart.Dir(), "templates", "_validate.tpl"))
 	require.NoError(t, err)

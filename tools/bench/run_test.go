@@ -28,7 +28,7 @@ import (
 func requireServer(t *testing.T) {
 	t.Helper()
 	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary")
+		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
 	}
 }
 

@@ -36,8 +36,6 @@ type Run struct {
 // Skip is a skipped test.
 type Skip struct{ Package, Test, Reason string }
 
-func (s Skip) String() string { return fmt.Sprintf("%s %s: %s", s.Package, s.Test, s.Reason) }
-
 // Timed is the duration of a test.
 type Timed struct {
 	Name    string

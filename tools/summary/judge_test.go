@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // The streams in testdata/streams are those of gotestsum over the packages in testdata/broken, as the Makefile runs it. To record them
@@ -366,7 +368,7 @@ func TestSummary(t *testing.T) {
 		},
 		{
 			name: "skips_are_no_failures", args: []string{"-together", stream(t, "onlyskips", ""), stream(t, "passes", "")},
-			want: "skipped: " + broken + "skips TestSkips: no Docker engine answers; start it\n3 passed, 0 failed, 1 skipped\n",
+			want: "skipped 1: no Docker engine answers; start it\n3 passed, 0 failed, 1 skipped\n",
 		},
 		{
 			name: "a_test_that_was_run_again_is_said", args: []string{stream(t, "flaky", "")},
@@ -383,9 +385,9 @@ func TestSummary(t *testing.T) {
 		{
 			name: "a_skip_on_the_list_is_one",
 			args: []string{"-no-skips", "-allow", allow("# why\n\nbroken/skips TestSkips: no engine here\nskips TestParent/skips: no web UI here\nbroken/skips TestItself: no node here\n"), stream(t, "skips", "")},
-			want: "skipped: " + broken + "skips TestSkips: no Docker engine answers; start it\n" +
-				"skipped: " + broken + "skips TestParent/skips: the image has no web UI\n" +
-				"skipped: " + broken + "skips TestItself: the rest needs a node\n" +
+			want: "skipped 1: no Docker engine answers; start it\n" +
+				"skipped 1: the image has no web UI\n" +
+				"skipped 1: the rest needs a node\n" +
 				"3 passed, 0 failed, 3 skipped\n",
 		},
 		{
@@ -398,6 +400,11 @@ func TestSummary(t *testing.T) {
 			args: []string{"-no-skips", "-allow", allow("broken/passes TestAlone\n"), stream(t, "passes", "")},
 			code: 2, want: "",
 		},
+		{
+			name: "one_line_for_each_reason_then_the_note_then_the_counts",
+			args: []string{"-note", "there is more", "-together", stream(t, "onlyskips", ""), stream(t, "onlyskips", ""), stream(t, "passes", "")},
+			want: "skipped 2: no Docker engine answers; start it\nthere is more\n3 passed, 0 failed, 2 skipped\n",
+		},
 		{name: "no_file", code: 2, want: ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -409,6 +416,14 @@ func TestSummary(t *testing.T) {
 			assert.Equal(t, test.code == 2, complaints.String() != "", complaints.String())
 		})
 	}
+}
+
+func TestSlowTestsMayAlwaysBeSkipped(t *testing.T) {
+	slow := Skip{"p", "TestSlow", slowtest.Reason}
+	runs := []Run{{Skips: []Skip{slow, {"p", "TestOther", "no server"}}}}
+	forbidSkips(runs, nil)
+	assert.Equal(t, []Skip{slow}, runs[0].Skips)
+	assert.Len(t, runs[0].Failures, 1)
 }
 
 func TestTableAndSlowest(t *testing.T) {

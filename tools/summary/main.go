@@ -2,7 +2,7 @@
 // gotestsum has written (FILE.json) and the exit code of the runner in the file beside them (FILE.exit). It needs
 // both, because either alone can miss a failure.
 //
-//	summary [-no-skips [-allow LIST]] [-together] [-table] [-slowest N] FILE.json...
+//	summary [-no-skips [-allow LIST]] [-together] [-table] [-slowest N] [-note TEXT] FILE.json...
 //
 // The last line has the counts. A test with subtests counts as its subtests, unless it failed or was skipped in its
 // own body. Failures other than tests count too: a package, or a run without results, without an end, or without
@@ -13,6 +13,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"text/tabwriter"
@@ -28,6 +29,7 @@ func run(args []string, out, complaints io.Writer) int {
 	together := flags.Bool("together", false, "fail for want of tests only where no file has any, as -run may choose tests of one package alone")
 	table := flags.Bool("table", false, "print a table of the files: their seconds and counts")
 	slowest := flags.Int("slowest", 0, "print the `N` slowest tests")
+	note := flags.String("note", "", "print this line before the counts")
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}
@@ -56,17 +58,21 @@ func run(args []string, out, complaints io.Writer) int {
 	if *noSkips {
 		forbidSkips(runs, allowed)
 	}
-	return report(out, runs, *table, *slowest)
+	return report(out, runs, *table, *slowest, *note)
 }
 
-func report(out io.Writer, runs []Run, table bool, slowest int) int {
+func report(out io.Writer, runs []Run, table bool, slowest int, note string) int {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(out, format+"\n", args...) }
 	var passed, failed, skipped int
+	reasons := map[string]int{}
 	for _, r := range runs {
 		passed, failed, skipped = passed+r.Passed, failed+len(r.Failures), skipped+len(r.Skips)
 		for _, skip := range r.Skips {
-			say("skipped: %s", skip)
+			reasons[skip.Reason]++
 		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(reasons)) {
+		say("skipped %d: %s", reasons[reason], reason)
 	}
 	for _, r := range runs {
 		for _, test := range r.Unsteady {
@@ -95,6 +101,9 @@ func report(out io.Writer, runs []Run, table bool, slowest int) int {
 	}
 	if table || slowest > 0 {
 		say("")
+	}
+	if note != "" {
+		say("%s", note)
 	}
 	say("%d passed, %d failed, %d skipped", passed, failed, skipped)
 	if failed > 0 {

@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // allowance is a test that may be skipped.
@@ -46,13 +48,16 @@ func (a allowance) seen(r Run) bool {
 	return slices.ContainsFunc(r.tests, func(t [2]string) bool { return a.of(t[0]) && (t[1] == a.test || t[1] == top) })
 }
 
-// forbidSkips turns skips into failures, except those that are allowed. An allowance for a test that ran and was not
-// skipped is a failure too, so that the list stays short.
+// forbidSkips turns skips into failures, except those of slow tests and those that are allowed. An allowance for a test
+// that ran and was not skipped is a failure too, so that the list stays short.
 func forbidSkips(runs []Run, allowed []allowance) {
 	used := make([]bool, len(allowed))
 	for i := range runs {
 		r := &runs[i]
 		r.Skips = slices.DeleteFunc(r.Skips, func(s Skip) bool {
+			if s.Reason == slowtest.Reason {
+				return false
+			}
 			if at := slices.IndexFunc(allowed, func(a allowance) bool { return a.covers(s) }); at >= 0 {
 				used[at] = true
 				return false

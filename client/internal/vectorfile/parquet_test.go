@@ -167,6 +167,9 @@ func TestParquetCodecs(t *testing.T) {
 // Any byte of a file may be another: that ends in an error or in as many rows as there are said to be, never in a
 // panic, nor in memory without end.
 func TestParquetChangedAnywhere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("SKIP: slow; run: make test-all")
+	}
 	whole := parquetOf(t, vectors(4, 3))
 	read := 0
 	for at := range whole {

@@ -22,6 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // request asks a real server, and returns the status of its answer.
@@ -140,6 +141,7 @@ func awaitWithRole(t *testing.T, cluster *qdrantprocess.Cluster, server *qdrantp
 // from its volume. The server starts without the collection, and the consensus does not tell it again. While that peer
 // leads, tend only reports it.
 func TestARealPeerThatLostACollectionTakesOverTheLeadersState(t *testing.T) {
+	slowtest.Skip(t)
 	cluster := qdrantprocess.Start(t, 3, qdrantprocess.Options{})
 	servers, damaged := cluster.Servers, cluster.Servers[2]
 	put(t, servers[0], "/collections/words", `{"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 3}`)

@@ -23,6 +23,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // withData is a release of n pods with a collection of 10 shards with two copies each.
@@ -518,6 +519,7 @@ func (e slowEvents) Event(ctx context.Context, warning bool, reason, message str
 
 // TestAThousandBlockedShardsDoNotHoldUpALook: each of them has its only copy on a pod that is gone.
 func TestAThousandBlockedShardsDoNotHoldUpALook(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		shards := 1000

@@ -27,6 +27,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // size is a cluster's: each collection has so many shards, with two replicas each.
@@ -270,6 +271,7 @@ func (s size) look(t testing.TB, as looker) cost {
 
 // The memory of a look is bounded at any size, since no report is kept. BenchmarkLook checks its time.
 func TestALookIsBounded(t *testing.T) {
+	slowtest.Skip(t)
 	if _, err := os.Stat("/proc/self/status"); err != nil {
 		t.Skip("SKIP: there is no /proc to read the memory from")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 var servers = x509.Certificate{DNSNames: []string{"*.q.svc"}, NotAfter: time.Now().Add(20 * time.Hour)}
@@ -186,6 +187,7 @@ func TestRefusals(t *testing.T) {
 // TestRandomHistories: whatever the issuer does, whenever pods stop and start and tend crashes, nobody refuses a server.
 // Two rounds of restarts then bring all servers to the last certificate.
 func TestRandomHistories(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	authorities := []*certificatetest.Authority{certificatetest.NewAuthority(t), certificatetest.NewAuthority(t), certificatetest.NewAuthority(t)}
 	steps := map[Step]int{}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
 // manyPeers answers for the servers of a large cluster without collections, and counts what one of them is asked.
@@ -67,6 +68,7 @@ func (m *manyPeers) counts() (telemetry, lists int) {
 // TestLoadOfManySidecars: a hundred sidecars together ask a server for its telemetry at most twice a second, also while
 // none is ready and while all are held. Ready ones do not ask for it.
 func TestLoadOfManySidecars(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	n := 100
 	if racedetector.On {

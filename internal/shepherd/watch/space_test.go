@@ -19,6 +19,7 @@ func TestSpaceOfTheVolume(t *testing.T) {
 		free := atomic.Uint64{} // not that of this machine's disk, which other programs fill
 		free.Store(40 << 30)
 		newSidecar(t, c, api, 1, func(o *Options) {
+			realTimes(o)
 			o.Space = func(string) (uint64, uint64, error) { return free.Load(), 100 << 30, nil }
 		})
 		written := func() string {

@@ -71,7 +71,11 @@ func TestNeverWhole(t *testing.T) {
 	if racedetector.On {
 		most = 5 // ten take 3 minutes each
 	}
-	for _, n := range []int{3, most} {
+	sizes := []int{3}
+	if !testing.Short() {
+		sizes = append(sizes, most)
+	}
+	for _, n := range sizes {
 		grace := maxWait + time.Duration(n)*permitFor + 10*time.Second + StopTime
 		edit := func(o *Options) {
 			o.MaxWait, o.PermitFor, o.Grace = maxWait, permitFor, grace

@@ -44,7 +44,7 @@ func Start(t testing.TB, host string) *MinIO {
 	t.Helper()
 	for _, program := range []string{"minio", "mc", "age", "age-keygen", "zstd", "jq"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("SKIP: there is no %s; the packages are minio-server, minio-client, age, zstd and jq", program)
+			t.Skipf("SKIP: there is no %s; run: make programs", program)
 		}
 	}
 	ports, err := qdrantprocess.FreePorts(t.Context(), 1)

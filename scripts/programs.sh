@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# programs.sh DIRECTORY installs the programs that the tests of backups and of the proxy run, unless they are on PATH.
+# They come from conda-forge.
+set -euo pipefail
+directory=${1:?usage: programs.sh DIRECTORY}
+programs='' packages=''
+for pair in nginx=nginx minio=minio-server mc=minio-client age=age age-keygen=age zstd=zstd; do
+  command -v "${pair%=*}" >/dev/null || programs+=" ${pair%=*}" packages+=" ${pair#*=}"
+done
+[ "$(jq . 2>/dev/null <<<9007199254740993)" = 9007199254740993 ] || programs+=" jq" packages+=" jq>=1.7" # older ones round numbers
+command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
+[ -n "$programs" ] || exit 0
+
+conda=$(command -v micromamba || command -v conda) || { echo "cannot install$programs: install them, or micromamba or conda" >&2; exit 1; }
+prefix=$directory/.programs verb=create
+[ ! -d "$prefix/conda-meta" ] || verb=install
+# shellcheck disable=SC2086 # the packages are words
+"$conda" "$verb" --yes --quiet --prefix "$prefix" --channel conda-forge --override-channels $packages
+for program in $programs; do
+  # Firefox does not look for its libraries in the prefix.
+  printf '#!/usr/bin/env bash\nLD_LIBRARY_PATH=%q exec %q "$@"\n' "$prefix/lib" "$prefix/bin/$program" >"$directory/$program"
+  chmod +x "$directory/$program"
+done

@@ -1,0 +1,91 @@
+package gate
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// make 3.81 ignores .SHELLFLAGS, and always passes -c.
+func TestAFailedBuildLeavesNoStampWithMake381(t *testing.T) {
+	t.Parallel()
+	bin := t.TempDir()
+	stamp := filepath.Join(bin, ".kind-v1")
+	code, out := try(t, []string{programs(t, map[string]string{"go": "exit 1"})}, "make", ".SHELLFLAGS=-c", "BIN="+bin, "KIND_VERSION=v1", stamp)
+	assert.NotZero(t, code, out)
+	assert.Contains(t, out, "building kind")
+	assert.NoFileExists(t, stamp)
+}
+
+func TestWhatCannotWorkBuildsNothing(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct{ command, program, script, says string }{
+		{"test-e2e", "docker", "echo Docker Desktop", "use Docker Engine on Linux"},
+		{"soak", "docker", "echo Debian [name=rootless]", "use Docker Engine on Linux"},
+		{"test-e2e", "docker", "exit 1", "no Docker engine answers"},
+		{"test-compose", "docker", "exit 1", "no Docker engine answers"},
+		{"images", "docker", "exit 1", "no Docker engine answers"},
+		{"up UP=kind", "docker", "exit 1", "leave UP unset"},
+		{"up TLS=1", "docker", "exit 1", "leave TLS unset"},
+		{"publish", "docker", "exit 1", "no registry"},
+		{"qdrant-binary", "uname", "echo Darwin", "runs only on Linux"},
+		{"release-artifacts", "tar", "echo bsdtar", "need GNU tar"},
+	} {
+		t.Run(test.command, func(t *testing.T) {
+			path := programs(t, map[string]string{test.program: test.script, "go": "echo go has run >&2; exit 1"})
+			code, out := try(t, []string{path, "E2E_KUBECONFIG=", "OCI_REGISTRY=", "UP="}, append([]string{"make", "BIN=" + t.TempDir()}, strings.Fields(test.command)...)...)
+			assert.NotZero(t, code, out)
+			assert.Contains(t, out, test.says)
+			assert.NotContains(t, out, "go has run")
+		})
+	}
+}
+
+// runsOf returns the arguments of each run of gotestsum that a command of make asks for. It runs no test.
+func runsOf(t *testing.T, arguments ...string) []string {
+	t.Helper()
+	log := filepath.Join(t.TempDir(), "log")
+	path := programs(t, map[string]string{"gotestsum": `echo "$* " >>` + log, "docker": "exit 0"})
+	command := []string{"make", "--old-file=tools", "--old-file=image", "gotestsum=", "SUMMARY=:", "BIN=" + t.TempDir(), "RESULTS=" + t.TempDir()}
+	code, out := try(t, []string{path, "CC=true"}, append(command, arguments...)...)
+	require.Zero(t, code, out)
+	runs, err := os.ReadFile(log)
+	require.NoError(t, err)
+	return strings.Split(strings.TrimSuffix(string(runs), "\n"), "\n")
+}
+
+func TestWhatMakeTestSelects(t *testing.T) {
+	t.Parallel()
+	runs := runsOf(t, "test")
+	require.Len(t, runs, 1)
+	for _, want := range []string{" -short ", "/tests/render ", "/shepherd/tend ", "/client/vector "} {
+		assert.Contains(t, runs[0], want)
+	}
+	assert.NotContains(t, runs[0], "/tests/gate ")
+
+	split := runsOf(t, "test", "RACE=1")
+	require.Len(t, split, 2)
+	assert.Regexp(t, " -race .*/shepherd/tend ", split[1])
+	assert.NotContains(t, split[1], "/internal/stat ")
+	for word := range strings.FieldsSeq(runs[0]) {
+		if strings.HasPrefix(word, "github.com/") {
+			assert.Equal(t, 1, strings.Count(split[0]+split[1], " "+word+" "), word)
+		}
+	}
+}
+
+func TestWhatMakeTestE2ESelects(t *testing.T) {
+	t.Parallel()
+	_, names := try(t, nil, "go", "run", "./tools/suites", "names")
+	for variable, suites := range map[string]string{"SUITE=": "core", "SUITE=losses,scaling": "losses scaling", "RUN=TestTLS": "all", "SUITE=all": names} {
+		runs := runsOf(t, "test-e2e", variable)
+		require.Len(t, runs, len(strings.Fields(suites)), variable)
+		for i, suite := range strings.Fields(suites) {
+			assert.Contains(t, runs[i], "/e2e-"+suite+".json ")
+		}
+	}
+}
