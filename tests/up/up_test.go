@@ -22,7 +22,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -33,6 +32,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
@@ -116,7 +116,7 @@ func upForever(directory string) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	w := &world{directory: directory, port: port, env: append(os.Environ(), "UP=local", "UP_DIR="+directory)}
+	w := &world{directory: directory, port: port, env: append(os.Environ(), "UP=local", "QDRANT_DOWNLOAD=0", "UP_DIR="+directory)}
 	if said, err := output(context.Background(), w.command(context.Background())); err != nil {
 		fmt.Fprintln(os.Stderr, said, err)
 		return 1
@@ -135,8 +135,8 @@ type world struct {
 
 func newWorld(t *testing.T, server string) *world {
 	t.Helper()
-	w := &world{directory: filepath.Join(worlds(), t.Name()), port: freePorts(t)}
-	w.env = append(os.Environ(), "UP=local", "UP_DIR="+w.directory, "PORT="+strconv.Itoa(w.port), "QDRANT_BIN="+server)
+	w := &world{directory: filepath.Join(worlds(), t.Name()), port: portRange(t)}
+	w.env = append(os.Environ(), "UP=local", "QDRANT_DOWNLOAD=0", "UP_DIR="+w.directory, "PORT="+strconv.Itoa(w.port), "QDRANT_BIN="+server)
 	w.run(t, "down")
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -149,32 +149,17 @@ func newWorld(t *testing.T, server string) *world {
 	return w
 }
 
-// tried is the first port of the range that was tried last. Tests run at the same time, and other runs beside this one.
-var tried atomic.Int64
-
-// freePorts finds the first of a range that nobody uses: ten ports for each of four pods. It stays below 32768, where Linux begins to
-// give ports to connections.
-func freePorts(t *testing.T) int {
+// portRange reserves ten ports in a row for each of four pods, and returns the first.
+func portRange(t *testing.T) int {
 	t.Helper()
-	tried.CompareAndSwap(0, int64(20000+os.Getpid()%100*100))
 	for {
-		first := int(tried.Add(50))
-		require.Less(t, first, 32700, "there are no 40 free ports in a row")
-		if rangeIsFree(first, 40) {
-			return first
+		// FreePorts counts upwards, and leaves a gap only at a port that is taken.
+		ports, err := qdrantprocess.FreePorts(t.Context(), 40)
+		require.NoError(t, err)
+		if ports[len(ports)-1]-ports[0] == len(ports)-1 {
+			return ports[0]
 		}
 	}
-}
-
-func rangeIsFree(first, count int) bool {
-	for port := first; port < first+count; port++ {
-		listener, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
-		if err != nil {
-			return false
-		}
-		_ = listener.Close()
-	}
-	return true
 }
 
 func (w *world) command(ctx context.Context, arguments ...string) *exec.Cmd {
@@ -421,7 +406,7 @@ func TestATestRunThatIsKilled(t *testing.T) {
 	t.Parallel()
 	// A directory of its own for the worlds of the inner run, which its watchdog takes down.
 	tests := filepath.Join(t.TempDir(), "tests")
-	w := &world{directory: filepath.Join(tests, "world"), port: freePorts(t)}
+	w := &world{directory: filepath.Join(tests, "world"), port: portRange(t)}
 	inner := exec.CommandContext(t.Context(), os.Args[0])
 	inner.Env = append(os.Environ(), "UP_TESTS_DIR="+tests, killedVariable+"="+w.directory, "PORT="+strconv.Itoa(w.port), "QDRANT_BIN=")
 	said, err := inner.StdoutPipe()
@@ -514,7 +499,7 @@ func isReady(pod *corev1.Pod) bool {
 	return false
 }
 
-// TestQuickStart runs what README.md says a newcomer should run, in another directory and on other ports, and compares what it prints.
+// TestQuickStart runs what docs/quick-start.md says a newcomer should run, in another directory and on other ports, and compares what it prints.
 func TestQuickStart(t *testing.T) {
 	t.Parallel()
 	start, err := quickstart.Read()

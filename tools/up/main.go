@@ -4,8 +4,8 @@
 //	up down                delete it
 //	up shepherd COMMAND…   shepherd's status, plan and so on, where servers are processes of this machine
 //
-// Its environment: UP (kind or local), QDRANT_BIN, PORT, TLS, UP_DIR, CLUSTER, KIND_NODE_IMAGE; see package
-// internal/local/up.
+// Its environment: UP (kind or local), QDRANT_BIN, QDRANT_DOWNLOAD, QDRANT_RELEASES, PORT, TLS, UP_DIR, CLUSTER,
+// KIND_NODE_IMAGE; see package internal/local/up.
 package main
 
 import (

@@ -165,6 +165,7 @@ func TestSettingsThatMakeNoSense(t *testing.T) {
 	t.Chdir("../../..")
 	for name, env := range map[string]map[string]string{
 		`UP: "mars" is neither kind nor local`: {"UP": "mars"},
+		`QDRANT_DOWNLOAD: "never" is neither`:  {"QDRANT_DOWNLOAD": "never"},
 		`PORT: "web" is not a port`:            {"PORT": "web"},
 		`PORT: "80" is not a port from 1024`:   {"PORT": "80"},
 	} {

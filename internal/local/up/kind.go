@@ -12,8 +12,11 @@ import (
 	"slices"
 	"strings"
 
+	"sigs.k8s.io/kind/pkg/cluster"
+
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/local/kindload"
 )
 
 // shepherdImage is what `make image` builds and loads into the Docker engine.
@@ -32,7 +35,7 @@ func (k *kind) introduce() string {
 
 func (k *kind) begin(ctx context.Context, screen *screen) error {
 	screen.title("Building the tools and shepherd's image")
-	if err := k.run(ctx, screen, "make", "--no-print-directory", "tools", "image"); err != nil {
+	if err := k.run(ctx, screen, "make", "--no-print-directory", "cluster-tools", "image"); err != nil {
 		return err
 	}
 	server, err := k.serverImage(ctx, screen)
@@ -42,21 +45,8 @@ func (k *kind) begin(ctx context.Context, screen *screen) error {
 	if err := k.create(ctx, screen); err != nil {
 		return err
 	}
-	workers, err := k.workers(ctx)
-	if err != nil {
-		return err
-	}
 	screen.title("Loading the images into the nodes")
-	return k.run(ctx, screen, "kind", "load", "docker-image", "--name", k.cluster, "--nodes", strings.Join(workers, ","), server, shepherdImage)
-}
-
-// workers returns the nodes that run the pods of the release.
-func (k *kind) workers(ctx context.Context) ([]string, error) {
-	nodes, err := k.command(ctx, "kind", "get", "nodes", "--name", k.cluster).Output()
-	if err != nil {
-		return nil, fmt.Errorf("listing the nodes of kind cluster %s: %w", k.cluster, err)
-	}
-	return slices.DeleteFunc(strings.Fields(string(nodes)), func(node string) bool { return strings.HasSuffix(node, "-control-plane") }), nil
+	return new(kindload.Loader).Load(ctx, cluster.NewProvider(), k.cluster, server, shepherdImage)
 }
 
 // serverImage returns the chart's image of Qdrant after it is in the Docker engine.

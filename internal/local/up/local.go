@@ -57,7 +57,7 @@ func newLocal(ctx context.Context, settings Settings, noEngine bool) (*local, er
 	if settings.Server != "" {
 		version, err := serverVersion(ctx, settings.Server)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("QDRANT_BIN: %w", err)
 		}
 		state.Version = version
 	}
@@ -69,17 +69,17 @@ func serverVersion(ctx context.Context, server string) (string, error) {
 	info, err := os.Stat(server)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("QDRANT_BIN: file %s does not exist", server)
+		return "", fmt.Errorf("file %s does not exist", server)
 	case info.IsDir() || info.Mode()&0o111 == 0:
-		return "", fmt.Errorf("QDRANT_BIN: %s is not an executable file", server)
+		return "", fmt.Errorf("%s is not an executable file", server)
 	}
 	said, err := exec.CommandContext(ctx, server, "--version").Output()
 	if err != nil {
-		return "", fmt.Errorf("QDRANT_BIN: %s --version: %w", server, err)
+		return "", fmt.Errorf("%s --version: %w", server, err)
 	}
 	version, found := strings.CutPrefix(strings.TrimSpace(string(said)), "qdrant ")
 	if !found {
-		return "", fmt.Errorf("QDRANT_BIN: %s is not a Qdrant server: it does not print a version", server)
+		return "", fmt.Errorf("%s is not a Qdrant server: it does not print a version", server)
 	}
 	return version, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/qdrant-shepherd/shepherd/internal/local/download"
 	"github.com/qdrant-shepherd/shepherd/internal/repository"
 )
 
@@ -43,8 +44,11 @@ type Settings struct {
 	World string
 	// Port is the port of the first pod's REST API if pods are processes on this machine; see ports (PORT).
 	Port int
-	// Server is the path of a Qdrant server, or empty for the stand-in (QDRANT_BIN).
+	// Server is the path of a Qdrant server (QDRANT_BIN).
 	Server string
+	// Releases is the API from which a server is downloaded if Server is empty (QDRANT_RELEASES). It is empty for the
+	// stand-in (QDRANT_DOWNLOAD=0).
+	Releases string
 	// Cluster and NodeImage are the name and the node image of the kind cluster; the defaults are qdrant-up and
 	// kind's image (CLUSTER, KIND_NODE_IMAGE).
 	Cluster, NodeImage string
@@ -72,6 +76,13 @@ func Read(env func(string) string) (Settings, error) {
 	}
 	if s.TLS, err = strconv.ParseBool(cmp.Or(env("TLS"), "0")); err != nil {
 		return s, fmt.Errorf("TLS: %q is neither 1 nor 0", env("TLS"))
+	}
+	downloads, err := strconv.ParseBool(cmp.Or(env("QDRANT_DOWNLOAD"), "1"))
+	if err != nil {
+		return s, fmt.Errorf("QDRANT_DOWNLOAD: %q is neither 1 nor 0", env("QDRANT_DOWNLOAD"))
+	}
+	if downloads {
+		s.Releases = cmp.Or(env("QDRANT_RELEASES"), download.GitHub)
 	}
 	if text := env("PORT"); text != "" {
 		s.Port, err = strconv.Atoi(text)

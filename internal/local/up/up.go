@@ -65,6 +65,11 @@ func Up(ctx context.Context, settings Settings, out io.Writer) error {
 		return errors.New("TLS=1 needs a kind cluster, because a Job creates the authority; start Docker, or leave TLS unset")
 	}
 	screen := &screen{out: out, began: time.Now()}
+	if l, isLocal := w.(*local); isLocal {
+		if err := l.downloadServer(ctx, screen); err != nil {
+			return err
+		}
+	}
 	screen.print(w.introduce())
 	if left {
 		screen.line("removed the files of an earlier run: its control plane has ended, and its data is lost")

@@ -30,9 +30,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/kind/pkg/apis/config/v1alpha4"
 	kind "sigs.k8s.io/kind/pkg/cluster"
-	"sigs.k8s.io/kind/pkg/cluster/nodes"
 	kindexec "sigs.k8s.io/kind/pkg/exec"
 
+	"github.com/qdrant-shepherd/shepherd/internal/local/kindload"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -69,7 +69,7 @@ type Cluster struct {
 
 	log      *slog.Logger
 	provider *kind.Provider // nil unless the nodes are containers of this machine's Docker engine
-	loader   images.Loader
+	loader   kindload.Loader
 	deleted  atomic.Bool
 
 	probe    sync.Mutex // guards what follows
@@ -245,19 +245,7 @@ func (c *Cluster) LoadImages(ctx context.Context, names ...string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.ImageLoaded)
 	defer cancel()
-	all, err := c.provider.ListInternalNodes(c.Name)
-	if err != nil {
-		return fmt.Errorf("listing the nodes of kind cluster %s: %w", c.Name, err)
-	}
-	// The control plane is tainted: no pod of a test runs there. A cluster of one node has no other.
-	workers := slices.DeleteFunc(slices.Clone(all), func(node nodes.Node) bool {
-		role, err := node.Role()
-		return err != nil || role != string(v1alpha4.WorkerRole)
-	})
-	if len(workers) == 0 {
-		workers = all
-	}
-	return c.loader.Load(ctx, workers, names...)
+	return c.loader.Load(ctx, c.provider, c.Name, names...)
 }
 
 // Workers returns the nodes that pods of the tests run on, sorted by name.
