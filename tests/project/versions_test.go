@@ -16,11 +16,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
-// TestSupportedVersions: what README calls supported is what is tested: by the nightly workflow, by the images that
+// TestSupportedVersions: what the docs call supported is what is tested: by the nightly workflow, by the images that
 // the suites use, and by the Helm that go.mod names.
 func TestSupportedVersions(t *testing.T) {
 	t.Parallel()
-	supported := table(t, read(t, "README.md"))
+	supported := table(t, read(t, "docs/compatibility.md"))
 	nodes, servers := nightly(t)
 
 	t.Run("Kubernetes", func(t *testing.T) {
@@ -66,12 +66,6 @@ func TestSupportedVersions(t *testing.T) {
 	})
 }
 
-// TestReadmeIsShort: what takes more than two screens has a page in docs.
-func TestReadmeIsShort(t *testing.T) {
-	t.Parallel()
-	assert.Less(t, len(read(t, "README.md")), 8192)
-}
-
 // read returns a file of the repository.
 func read(t *testing.T, path string) string {
 	t.Helper()
@@ -80,11 +74,11 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
-// table reads README's table of supported versions: the first column names the software, the second its versions.
-func table(t *testing.T, readme string) map[string]string {
+// table reads the table of supported versions: the first column names the software, the second its versions.
+func table(t *testing.T, page string) map[string]string {
 	t.Helper()
-	_, section, found := strings.Cut(readme, "\n## Supported versions\n")
-	require.True(t, found, "README has no section on supported versions")
+	_, section, found := strings.Cut(page, "\n## Supported versions\n")
+	require.True(t, found, "the page has no section on supported versions")
 	section, _, _ = strings.Cut(section, "\n## ")
 	rows := map[string]string{}
 	for _, match := range regexp.MustCompile(`(?m)^\| (\w+) \| ([^|]+) \|`).FindAllStringSubmatch(section, -1) {

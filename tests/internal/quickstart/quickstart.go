@@ -1,4 +1,4 @@
-// Package quickstart reads the quick start of README.md, for the tests that run it.
+// Package quickstart reads docs/quick-start.md and the output that README.md shows, for the tests that run them.
 package quickstart
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/repository"
 )
 
-// QuickStart is what README.md tells a newcomer to run, and what it shows.
+// QuickStart is what the pages tell a newcomer to run, and what they show.
 type QuickStart struct {
 	// Up starts a cluster, Access sets variables for it, Forward leads to its gRPC port where there is Docker, and
 	// Vectors loads and queries a file.
@@ -20,7 +20,7 @@ type QuickStart struct {
 	Workload, Hits []string
 }
 
-// Read reads README.md.
+// Read reads both pages.
 func Read() (QuickStart, error) {
 	root, err := repository.Root()
 	if err != nil {
@@ -30,12 +30,14 @@ func Read() (QuickStart, error) {
 	if err != nil {
 		return QuickStart{}, err
 	}
-	_, section, _ := strings.Cut(string(readme), "\n## Quick start\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	commands, shown := blocks(section, "bash"), blocks(section, "text")
-	forward := regexp.MustCompile("`(kubectl [^`]*port-forward[^`]*&)`").FindStringSubmatch(section)
+	page, err := os.ReadFile(filepath.Join(root, "docs", "quick-start.md"))
+	if err != nil {
+		return QuickStart{}, err
+	}
+	commands, shown := blocks(string(page), "bash"), blocks(string(readme)+string(page), "text")
+	forward := regexp.MustCompile("`(kubectl [^`]*port-forward[^`]*&)`").FindStringSubmatch(string(page))
 	if len(commands) != 3 || len(shown) != 2 || forward == nil {
-		return QuickStart{}, fmt.Errorf("the quick start of README.md has %d blocks of commands, %d of output, and port-forward %q", len(commands), len(shown), forward)
+		return QuickStart{}, fmt.Errorf("the quick start has %d blocks of commands, %d of output, and port-forward %q", len(commands), len(shown), forward)
 	}
 	return QuickStart{
 		Up: commands[0], Access: commands[1], Forward: forward[1] + "\n", Vectors: commands[2],
