@@ -239,7 +239,7 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-t
 .PHONY: e2e-images
 e2e-images: preflight-e2e
 	@$(if $(named),,for suite in $(suites); do go run ./tools/suites pattern $$suite >/dev/null || exit 2; done;) \
-	[ -z "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $(if $(named),,$(suites))
+	[ -n "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $(if $(named),,$(suites))
 
 MINUTES ?= 10
 .PHONY: soak

@@ -45,6 +45,18 @@ func TestWhatCannotWorkBuildsNothing(t *testing.T) {
 	}
 }
 
+func TestE2EPullsItsImagesFirst(t *testing.T) {
+	t.Parallel()
+	offline := programs(t, map[string]string{"docker": `[ "$1" = info ]`})
+	code, out := try(t, []string{offline, "E2E_KUBECONFIG="}, "make", "BIN="+t.TempDir(), "test-e2e")
+	assert.NotZero(t, code, out)
+	assert.Regexp(t, "cannot pull .*metrics-server", out)
+	assert.NotContains(t, out, "building")
+
+	code, out = try(t, []string{offline, "E2E_KUBECONFIG=existing"}, "make", "e2e-images")
+	assert.Zero(t, code, out)
+}
+
 // runsOf returns the arguments of each run of gotestsum that a command of make asks for. It runs no test.
 func runsOf(t *testing.T, arguments ...string) []string {
 	t.Helper()
