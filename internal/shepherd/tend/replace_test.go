@@ -40,6 +40,7 @@ func newReplacing(t *testing.T, n, factor int) *replacing {
 	})
 	options := w.options()
 	options.Settings.DeleteClaims, options.Settings.LostNodeAfter = true, 10*time.Second
+	options.Interval = 100 * time.Millisecond // each observation during that wait costs processor time
 	w.run(options)
 	return w
 }
