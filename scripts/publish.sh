@@ -28,4 +28,5 @@ awk -v image="$image" -v digest="$digest" '
 scripts/package.sh dist/publish dist/publish/values.yaml
 # shellcheck disable=SC2086 # the flags are words
 helm push ${HELM_PUSH_FLAGS:-} "dist/publish/qdrant-$version.tgz" "oci://$registry"
+echo "the chart's defaults have neither shepherd nor an API key; for production, follow docs/install.md"
 echo "install the chart: helm install q oci://$registry/qdrant --version $version"
