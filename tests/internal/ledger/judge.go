@@ -115,13 +115,16 @@ func (l *Ledger) judgeOnce(ctx context.Context, writes []Write, peers []Peer) Ve
 // scroll reads all ids of the ledger, page by page.
 func (l *Ledger) scroll(ctx context.Context, page func(context.Context, clusterapi.ScrollRequest) (clusterapi.Page, error)) (map[uint64]Value, error) {
 	values := map[uint64]Value{}
-	next := &clusterapi.PointID{Num: firstID}
+	next := &clusterapi.PointID{Num: l.config.first()}
 	for next != nil {
 		got, err := page(ctx, clusterapi.ScrollRequest{Offset: next, Limit: 1000, WithPayload: true, WithVector: true})
 		if err != nil {
 			return nil, err
 		}
 		for _, point := range got.Points {
+			if point.ID.Num >= l.config.first()+firstID {
+				return values, nil
+			}
 			value, err := l.valueOf(point)
 			if err != nil {
 				return nil, fmt.Errorf("reading point %s: %w", point.ID, err)
@@ -144,5 +147,5 @@ func (l *Ledger) valueOf(point clusterapi.Point) (Value, error) {
 	if err := json.Unmarshal(point.Vector, &vector); err != nil {
 		return Value{}, fmt.Errorf("decoding its vector: %w", err)
 	}
-	return Value{Seq: seq, Torn: !sameVector(vector, vectorOf(point.ID.Num, seq, l.config.Dim))}, nil
+	return Value{Seq: seq, Torn: !sameVector(vector, l.config.vectorAt(point.ID.Num, seq))}, nil
 }

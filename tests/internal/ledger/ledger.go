@@ -1,7 +1,7 @@
 // Package ledger checks every disruptive test for lost writes. Writers upsert points whose payload is a sequence
-// number, with wait=true, and record what was acknowledged. Readers query all the time. At the end the ledger reads
-// every replica of every peer and compares it with the record: no acknowledged write may be lost, no value may exist
-// that was never sent, and the replicas must agree.
+// number, change that payload and delete them, with wait=true, and record what was acknowledged. Readers query all the
+// time. At the end the ledger reads every replica of every peer and compares it with the record: no acknowledged write
+// may be lost, no deleted point may be back, no value may exist that was never sent, and the replicas must agree.
 //
 // Start needs a collection made by Collection and leaves its points there. The ledger uses separate connections until
 // Stop or Judge.
@@ -56,6 +56,10 @@ type Config struct {
 	Readers    int // 2
 	// IDs is the number of ids that each writer cycles through.
 	IDs int // 64
+	// Range keeps the ids of several ledgers in one collection apart.
+	Range uint64
+	// UpsertsOnly leaves out deletes and changes of payloads.
+	UpsertsOnly bool
 	// Rate is the number of requests a second of each writer and each reader.
 	Rate float64 // 10
 	// RetryFor is how long a request is retried before it counts as failed.
@@ -79,13 +83,18 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Collection returns the request that creates a collection for a ledger.
+// first returns the first id of the range, which has firstID ids.
+func (c Config) first() uint64 { return firstID * (1 + c.Range) }
+
+// Collection returns the request that creates a collection for a ledger. Its indexing threshold is 16 vectors, so the
+// ledger's own writes keep the optimizers busy.
 func Collection(name string, shards, replicationFactor, writeConsistency uint32) *qdrant.CreateCollection {
 	return &qdrant.CreateCollection{
 		CollectionName: name,
 		VectorsConfig: qdrant.NewVectorsConfig(&qdrant.VectorParams{
 			Size: uint64(Config{}.withDefaults().Dim), Distance: qdrant.Distance_Dot,
 		}),
+		OptimizersConfig:       &qdrant.OptimizersConfigDiff{IndexingThreshold: new(uint64(1)), DefaultSegmentNumber: new(uint64(1))},
 		ShardNumber:            &shards,
 		ReplicationFactor:      &replicationFactor,
 		WriteConsistencyFactor: &writeConsistency,
@@ -104,7 +113,7 @@ type Ledger struct {
 	workers  sync.WaitGroup
 
 	mu     sync.Mutex
-	acked  []acknowledged // one for each id that has been acknowledged
+	acked  []acknowledged // one for each id that has been acknowledged, until its delete is sent
 	index  map[uint64]int // id to its place in acked
 	errors map[string]int
 	stale  int
@@ -141,7 +150,7 @@ func Start(ctx context.Context, config Config) (*Ledger, error) {
 		l.targets = append(l.targets, client)
 	}
 	for n := range config.Writers {
-		w := newWriter(n, config.IDs, l.started)
+		w := newWriter(n, config, l.started)
 		l.writers = append(l.writers, w)
 		l.workers.Go(func() { l.paced(ctx, func() { l.write(ctx, w) }) })
 	}
@@ -218,31 +227,15 @@ func (l *Ledger) paced(ctx context.Context, act func()) {
 // write sends the next value of the writer's next id.
 func (l *Ledger) write(ctx context.Context, w *writer) {
 	id, seq := w.next()
-	request := &qdrant.UpsertPoints{
-		CollectionName: l.config.Collection,
-		Wait:           qdrant.PtrOf(true),
-		Points: []*qdrant.PointStruct{{
-			Id:      qdrant.NewIDNum(id),
-			Vectors: qdrant.NewVectorsDense(vectorOf(id, seq, l.config.Dim)),
-			Payload: map[string]*qdrant.Value{sequenceField: qdrant.NewValueInt(int64(seq))},
-		}},
+	deletes := l.config.operationOf(id, seq) == deletion
+	if deletes {
+		l.withdraw(id)
 	}
 	result := l.retry(ctx, w.stream, w.number+w.turn, func(ctx context.Context, client *qdrant.Client) error {
-		answer, err := client.Upsert(ctx, request)
-		if err != nil {
-			return err
-		}
-		// Completed is the answer to wait=true, Acknowledged means that the
-		// write is in the log: the server has promised to keep it either way.
-		switch answer.GetStatus() {
-		case qdrant.UpdateStatus_Completed, qdrant.UpdateStatus_Acknowledged:
-			return nil
-		default:
-			return fmt.Errorf("upsert answered %s", answer.GetStatus())
-		}
+		return l.config.send(ctx, client, id, seq)
 	})
-	w.record(id, seq, result)
-	if result.outcome == Acknowledged {
+	w.record(Write{ID: id, Seq: seq, Outcome: result.outcome, Deletes: deletes}, result.unresolved)
+	if result.outcome == Acknowledged && !deletes {
 		l.acknowledge(id, seq)
 	}
 }
@@ -274,7 +267,9 @@ func (l *Ledger) read(ctx context.Context, s *stream, turn int) {
 	})
 	if got.outcome == Acknowledged && !fresh {
 		l.mu.Lock()
-		l.stale++
+		if _, exists := l.index[want.id]; exists {
+			l.stale++
+		}
 		l.mu.Unlock()
 	}
 }
@@ -288,6 +283,16 @@ func (l *Ledger) acknowledge(id, seq uint64) {
 	}
 	l.index[id] = len(l.acked)
 	l.acked = append(l.acked, acknowledged{id: id, seq: seq})
+}
+
+// withdraw tells the readers that a point may be gone from now on.
+func (l *Ledger) withdraw(id uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	place, last := l.index[id], l.acked[len(l.acked)-1]
+	l.acked[place], l.index[last.id] = last, place
+	l.acked = l.acked[:len(l.acked)-1]
+	delete(l.index, id)
 }
 
 func (l *Ledger) someAcknowledged() (acknowledged, bool) {
@@ -332,7 +337,9 @@ func (l *Ledger) retry(ctx context.Context, s *stream, first int, attempt func(c
 		}
 		s.rawFailure()
 		l.note(err)
-		if time.Now().Add(pause).After(deadline) {
+		// The payload of a point that is lost cannot be changed, however long one tries.
+		lost := n >= len(l.targets) && strings.Contains(err.Error(), "No point with id")
+		if lost || time.Now().Add(pause).After(deadline) {
 			s.failure(outcome.outcome)
 			return outcome
 		}

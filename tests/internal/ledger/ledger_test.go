@@ -151,7 +151,7 @@ func (s *store) api(number, n int) http.Handler {
 // quick is a configuration for tests that must not take long. No fake peer hangs, so no attempt needs to time out.
 func quick(targets []string) Config {
 	return Config{
-		Targets: targets, Collection: "book", Writers: 2, Readers: 2, IDs: 8, Rate: 200,
+		Targets: targets, Collection: "book", Writers: 2, Readers: 2, IDs: 8, Rate: 200, UpsertsOnly: true,
 		RetryFor: time.Minute, PerTry: time.Minute, Settle: time.Millisecond,
 	}
 }

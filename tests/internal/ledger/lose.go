@@ -34,7 +34,7 @@ func (l *Ledger) Lose(ctx context.Context) error {
 func (l *Ledger) settled() (uint64, bool) {
 	for _, w := range l.writers {
 		for id, h := range histories(w.writes) {
-			if h.acked > 0 && !h.open() {
+			if !h.mayLack() && !h.open() {
 				return id, true
 			}
 		}

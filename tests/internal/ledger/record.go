@@ -22,6 +22,7 @@ const (
 type Write struct {
 	ID, Seq uint64
 	Outcome Outcome
+	Deletes bool
 }
 
 // writer owns the ids that it writes, so that the writes of an id have one order.
@@ -38,9 +39,9 @@ type writer struct {
 
 type slot struct{ id, seq uint64 }
 
-func newWriter(number, ids int, started time.Time) *writer {
-	w := &writer{stream: newStream(started), number: number, fresh: firstID + uint64(number)*idsOfWriter}
-	for range ids {
+func newWriter(number int, config Config, started time.Time) *writer {
+	w := &writer{stream: newStream(started), number: number, fresh: config.first() + uint64(number)*idsOfWriter}
+	for range config.IDs {
 		w.slots = append(w.slots, w.freshSlot())
 	}
 	return w
@@ -62,12 +63,14 @@ func (w *writer) next() (id, seq uint64) {
 // never written again, and another id takes its place: the request may outlive
 // its client and land after the next write, and a server that orders writes
 // weakly then rightly keeps the older value. Judged is such an id all the same.
-func (w *writer) record(id, seq uint64, r result) {
-	w.writes = append(w.writes, Write{ID: id, Seq: seq, Outcome: r.outcome})
+// Neither is an id written after its delete, or after a write that failed: the
+// next one would build on it.
+func (w *writer) record(write Write, unresolved bool) {
+	w.writes = append(w.writes, write)
 	w.ended = append(w.ended, time.Now())
 	place := w.turn % len(w.slots)
-	w.slots[place].seq = seq
-	if r.unresolved {
+	w.slots[place].seq = write.Seq
+	if unresolved || write.Deletes || write.Outcome != Acknowledged {
 		w.slots[place] = w.freshSlot()
 	}
 	w.turn++

@@ -23,12 +23,14 @@ type Figures struct {
 	LongestGap time.Duration
 	// LongestGapAt is when it began, counted from the start.
 	LongestGapAt time.Duration
+	// Last is the time of the last success.
+	Last time.Time
 }
 
 // Report contains the figures of a ledger.
 type Report struct {
 	Writes, Reads Figures
-	// IDs is the number of points that were acknowledged at least once.
+	// IDs is the number of points that were acknowledged and not deleted.
 	IDs int
 	// Stale counts reads that succeeded and answered with less than what had
 	// been acknowledged before.
@@ -62,6 +64,9 @@ func figures(streams []*stream, now time.Time) Figures {
 		f.RawFailures += s.rawFailures
 		f.Failed += s.failed
 		f.Unknown += s.unknown
+		if s.lastSuccess.After(f.Last) {
+			f.Last = s.lastSuccess
+		}
 		if s.longestGap > f.LongestGap {
 			f.LongestGap, f.LongestGapAt = s.longestGap, s.longestGapAt.Sub(s.started)
 		}

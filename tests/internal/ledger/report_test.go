@@ -79,7 +79,7 @@ func TestReportIsOneLine(t *testing.T) {
 
 func TestAnUnresolvedIDIsNotWrittenAgain(t *testing.T) {
 	t.Parallel()
-	w := newWriter(1, 2, time.Now())
+	w := newWriter(1, Config{IDs: 2}, time.Now())
 	first := firstID + idsOfWriter
 
 	for turn, step := range []struct {
@@ -88,16 +88,16 @@ func TestAnUnresolvedIDIsNotWrittenAgain(t *testing.T) {
 	}{
 		{first, 1, result{outcome: Acknowledged}},
 		{first + 1, 1, result{outcome: Acknowledged, unresolved: true}}, // its place goes to the third
-		{first, 2, result{outcome: Refused}},                            // nobody can have carried it out
+		{first, 2, result{outcome: Refused}},                            // the next write would build on it
 		{first + 2, 1, result{outcome: Acknowledged}},
-		{first, 3, result{outcome: Unknown, unresolved: true}},
+		{first + 3, 1, result{outcome: Unknown, unresolved: true}},
 		{first + 2, 2, result{outcome: Acknowledged}},
-		{first + 3, 1, result{outcome: Acknowledged}},
+		{first + 4, 1, result{outcome: Acknowledged}},
 	} {
 		id, seq := w.next()
 		require.Equal(t, step.id, id, "turn %d", turn)
 		require.Equal(t, step.seq, seq, "turn %d", turn)
-		w.record(id, seq, step.result)
+		w.record(Write{ID: id, Seq: seq, Outcome: step.result.outcome}, step.result.unresolved)
 	}
 	assert.Equal(t, Write{ID: first + 1, Seq: 1, Outcome: Acknowledged}, w.writes[1])
 }

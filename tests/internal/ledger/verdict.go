@@ -44,6 +44,8 @@ type Verdict struct {
 	Replicas int
 	// Lost lists acknowledged writes that no replica has.
 	Lost []string
+	// Returned lists points whose delete was acknowledged and that a replica has.
+	Returned []string
 	// Phantoms lists values that were never sent.
 	Phantoms []string
 	// Disagreements lists ids for which replicas, or the answers of peers, differ although the last write of the id
@@ -59,19 +61,19 @@ type Verdict struct {
 // OK reports whether nothing was lost, invented or left different, and
 // everything could be read.
 func (v Verdict) OK() bool {
-	return len(v.Lost)+len(v.Phantoms)+len(v.Disagreements)+len(v.Problems) == 0
+	return len(v.Lost)+len(v.Returned)+len(v.Phantoms)+len(v.Disagreements)+len(v.Problems) == 0
 }
 
 // String is a line with the counts, and a few of each kind where there are any.
 func (v Verdict) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%d lost writes, %d values never sent, %d disagreements, %d unsettled, %d problems; %d replicas read",
-		len(v.Lost), len(v.Phantoms), len(v.Disagreements), len(v.Unsettled), len(v.Problems), v.Replicas)
+	fmt.Fprintf(&text, "%d lost writes, %d returned points, %d values never sent, %d disagreements, %d unsettled, %d problems; %d replicas read",
+		len(v.Lost), len(v.Returned), len(v.Phantoms), len(v.Disagreements), len(v.Unsettled), len(v.Problems), v.Replicas)
 	for _, list := range []struct {
 		name  string
 		lines []string
 	}{
-		{"lost", v.Lost}, {"never sent", v.Phantoms}, {"disagreement", v.Disagreements}, {"problem", v.Problems},
+		{"lost", v.Lost}, {"returned", v.Returned}, {"never sent", v.Phantoms}, {"disagreement", v.Disagreements}, {"problem", v.Problems},
 	} {
 		const shown = 5
 		for _, line := range list.lines[:min(shown, len(list.lines))] {
@@ -102,8 +104,17 @@ func (v Verdict) RequireNoLostWrites(t testing.TB) {
 
 // history is all that was sent for an id.
 type history struct {
-	acked uint64 // the last acknowledged value, 0 if there is none
-	sent  map[uint64]Outcome
+	acked    uint64 // the last acknowledged value, 0 if there is none
+	sent     map[uint64]Outcome
+	deletion uint64 // the number of the write that deletes the point, 0 if none was sent
+}
+
+// deleted reports whether the delete was acknowledged.
+func (h *history) deleted() bool { return h.deletion != 0 && h.deletion == h.acked }
+
+// mayLack reports whether a replica may end without the point.
+func (h *history) mayLack() bool {
+	return h.acked == 0 || h.deletion != 0 && h.sent[h.deletion] != Refused
 }
 
 // allows reports whether a replica may end with this value: the last one that
@@ -135,6 +146,9 @@ func histories(writes []Write) map[uint64]*history {
 			all[w.ID] = h
 		}
 		h.sent[w.Seq] = w.Outcome
+		if w.Deletes {
+			h.deletion = w.Seq
+		}
 		if w.Outcome == Acknowledged {
 			h.acked = max(h.acked, w.Seq)
 		}
@@ -170,10 +184,15 @@ func (v *Verdict) judgeID(id uint64, h *history, byShard map[uint32][]ReplicaVal
 		h = &history{}
 	}
 	held := holders(id, byShard)
-	phantom, kept := false, false
+	if h.deleted() && len(held) > 0 {
+		v.Returned = append(v.Returned, fmt.Sprintf("id %d: its delete was acknowledged, %s", id, describe(id, held)))
+		return
+	}
+	phantom, kept := false, len(held) == 0 && h.mayLack()
 	for _, replica := range held {
 		value, present := replica.Values[id]
 		if !present {
+			kept = kept || h.mayLack()
 			continue
 		}
 		if _, sent := h.sent[value.Seq]; !sent || value.Torn {
@@ -200,7 +219,7 @@ func (v *Verdict) judgeID(id uint64, h *history, byShard map[uint32][]ReplicaVal
 	}
 	for _, answer := range answers {
 		value, present := answer.Values[id]
-		if present && h.allows(value) || !present && h.acked == 0 {
+		if present && h.allows(value) || !present && h.mayLack() {
 			continue
 		}
 		said := "does not know it"
@@ -238,11 +257,11 @@ func differ(id uint64, held []ReplicaValues) bool {
 }
 
 // allAllowed reports whether each replica holds a value that it may hold, or
-// lacks an id of which nothing was ever acknowledged.
+// lacks a point that it may lack.
 func allAllowed(id uint64, h *history, held []ReplicaValues) bool {
 	for _, replica := range held {
 		value, present := replica.Values[id]
-		if present && !h.allows(value) || !present && h.acked > 0 || replica.Shard != held[0].Shard {
+		if present && !h.allows(value) || !present && !h.mayLack() || replica.Shard != held[0].Shard {
 			return false
 		}
 	}

@@ -39,7 +39,7 @@ func TestJudge(t *testing.T) {
 	}{
 		{
 			name:     "all as acknowledged",
-			writes:   []Write{{1, 1, acked}, {1, 2, acked}, {2, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: acked}, {ID: 2, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 2), held("b", 0, 1, 2), held("b", 1, 2, 1), held("c", 1, 2, 1)},
 			answers:  []PeerValues{answered("a", 1, 2, 2, 1), answered("b", 1, 2, 2, 1), answered("c", 1, 2, 2, 1)},
 		},
@@ -50,87 +50,87 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			name:     "an acknowledged point is gone",
-			writes:   []Write{{1, 1, acked}, {2, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 2, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 2, 1), held("b", 0, 2, 1)},
 			lost:     1, says: "id 1: 1 was acknowledged, no replica has it",
 		},
 		{
 			name:   "all replicas are gone",
-			writes: []Write{{1, 1, acked}, {2, 4, acked}},
+			writes: []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 2, Seq: 4, Outcome: acked}},
 			lost:   2,
 		},
 		{
 			name:     "an older value came back",
-			writes:   []Write{{1, 1, acked}, {1, 2, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 0, 1, 1)},
 			lost:     1, says: "id 1: 2 was acknowledged, shard 0 on a holds 1, shard 0 on b holds 1",
 		},
 		{
 			name:     "an older write of unknown outcome is no excuse",
-			writes:   []Write{{1, 1, unknown}, {1, 2, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: unknown}, {ID: 1, Seq: 2, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1)},
 			lost:     1,
 		},
 		{
 			name:     "one replica lags behind",
-			writes:   []Write{{1, 1, acked}, {1, 2, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 2), held("b", 0, 1, 1)}, disagreements: 1,
 		},
 		{
 			name:     "one replica lacks a point",
-			writes:   []Write{{1, 1, acked}, {2, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 2, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1, 2, 1), held("b", 0, 2, 1)}, disagreements: 1,
 			says: "shard 0 on b lacks it",
 		},
 		{
 			name:     "a replica of another shard need not have it",
-			writes:   []Write{{1, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 1)},
 		},
 		{
 			name:     "the same id in two shards",
-			writes:   []Write{{1, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 1, 1, 1)}, disagreements: 1,
 		},
 		{
 			name:     "a write of unknown outcome was carried out",
-			writes:   []Write{{1, 1, acked}, {1, 2, unknown}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: unknown}},
 			replicas: []ReplicaValues{held("a", 0, 1, 2), held("b", 0, 1, 2)},
 			answers:  []PeerValues{answered("a", 1, 2)},
 		},
 		{
 			name:     "a write of unknown outcome was not carried out",
-			writes:   []Write{{1, 1, acked}, {1, 2, unknown}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: unknown}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 0, 1, 1)},
 			answers:  []PeerValues{answered("a", 1, 1)},
 		},
 		{
 			name:     "a refused write is there: it was sent, so it may be",
-			writes:   []Write{{1, 1, acked}, {1, 2, refused}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: refused}},
 			replicas: []ReplicaValues{held("a", 0, 1, 2)},
 		},
 		{
 			name:     "a write of unknown outcome was carried out by some",
-			writes:   []Write{{1, 1, acked}, {1, 2, unknown}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: unknown}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 0, 1, 2)}, unsettled: 1,
 		},
 		{
 			name:     "a first write of unknown outcome was carried out by some",
-			writes:   []Write{{1, 1, unknown}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: unknown}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 0)}, unsettled: 1,
 		},
 		{
 			name:     "an open write does not excuse a replica that is older still",
-			writes:   []Write{{1, 1, acked}, {1, 2, acked}, {1, 3, unknown}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: acked}, {ID: 1, Seq: 3, Outcome: unknown}},
 			replicas: []ReplicaValues{held("a", 0, 1, 3), held("b", 0, 1, 1)}, disagreements: 1,
 		},
 		{
 			name:   "a first write of unknown outcome is nowhere",
-			writes: []Write{{1, 1, unknown}}, replicas: []ReplicaValues{held("a", 0)}, answers: []PeerValues{answered("a")},
+			writes: []Write{{ID: 1, Seq: 1, Outcome: unknown}}, replicas: []ReplicaValues{held("a", 0)}, answers: []PeerValues{answered("a")},
 		},
 		{
 			name:     "a value that was never sent",
-			writes:   []Write{{1, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 9)}, phantoms: 1, lost: 1,
 		},
 		{
@@ -139,21 +139,21 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			name:   "the vector of another write",
-			writes: []Write{{1, 1, acked}},
+			writes: []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{
 				{Peer: "a", Values: map[uint64]Value{1: {Seq: 1, Torn: true}}}, held("b", 0, 1, 1),
 			}, phantoms: 1, says: "with a vector of another write",
 		},
 		{
 			name:     "a peer that does not know the collection's points",
-			writes:   []Write{{1, 1, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 1), held("b", 0, 1, 1)},
 			answers:  []PeerValues{answered("a", 1, 1), answered("c")}, disagreements: 1,
 			says: "peer c does not know it",
 		},
 		{
 			name:     "a peer that answers an older value",
-			writes:   []Write{{1, 1, acked}, {1, 2, acked}},
+			writes:   []Write{{ID: 1, Seq: 1, Outcome: acked}, {ID: 1, Seq: 2, Outcome: acked}},
 			replicas: []ReplicaValues{held("a", 0, 1, 2)},
 			answers:  []PeerValues{answered("c", 1, 1)}, disagreements: 1,
 		},
@@ -201,4 +201,28 @@ func TestVerdictShowsAFewOfMany(t *testing.T) {
 	assert.True(t, strings.HasPrefix(text, "100 lost writes, 0 values never sent"), text)
 	assert.Contains(t, text, "and 95 more")
 	assert.Len(t, strings.Split(text, "\n"), 7)
+}
+
+func TestDeletes(t *testing.T) {
+	t.Parallel()
+	has, old := map[uint64]Value{7: {Seq: 2}}, map[uint64]Value{7: {Seq: 1}}
+	for name, c := range map[string]struct {
+		outcome                   Outcome
+		a, b                      map[uint64]Value
+		returned, lost, unsettled int
+	}{
+		"gone":                       {outcome: Acknowledged},
+		"back in one replica":        {outcome: Acknowledged, b: old, returned: 1},
+		"back in all":                {outcome: Acknowledged, a: has, b: has, returned: 1},
+		"unknown and applied":        {outcome: Unknown},
+		"unknown and not applied":    {outcome: Unknown, a: has, b: has},
+		"unknown and applied by one": {outcome: Unknown, a: has, unsettled: 1},
+		"unknown after a lost write": {outcome: Unknown, a: old, b: old, lost: 1},
+		"refused and gone":           {outcome: Refused, lost: 1},
+	} {
+		writes := []Write{{ID: 7, Seq: 1}, {ID: 7, Seq: 2}, {ID: 7, Seq: 3, Deletes: true, Outcome: c.outcome}}
+		v := judge(writes, []ReplicaValues{{Peer: "a", Values: c.a}, {Peer: "b", Values: c.b}}, []PeerValues{{Peer: "a", Values: c.a}})
+		assert.Equal(t, []int{c.returned, c.lost, c.unsettled}, []int{len(v.Returned), len(v.Lost), len(v.Unsettled)}, name)
+		assert.Equal(t, c.returned+c.lost == 0, v.OK(), name)
+	}
 }

@@ -1,0 +1,54 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/qdrant/go-client/qdrant"
+)
+
+// operation is what a write does to its point.
+type operation int
+
+const (
+	upsert operation = iota
+	setPayload
+	// deletion is the last write of an id, so that no later one hides a point that comes back.
+	deletion
+)
+
+// operationOf derives the operation from the value, so that a point shows by itself which vector it must have.
+func (c Config) operationOf(id, seq uint64) operation {
+	if seq <= 1 || c.UpsertsOnly {
+		return upsert
+	}
+	return [...]operation{upsert, setPayload, deletion}[mix(mix(id)+seq)%3]
+}
+
+// vectorAt returns the vector of a point after a write: that of its last upsert.
+func (c Config) vectorAt(id, seq uint64) []float32 {
+	for c.operationOf(id, seq) != upsert {
+		seq--
+	}
+	return vectorOf(id, seq, c.Dim)
+}
+
+// send makes one attempt of a write.
+func (c Config) send(ctx context.Context, client *qdrant.Client, id, seq uint64) (err error) {
+	point, payload := qdrant.NewIDNum(id), map[string]*qdrant.Value{sequenceField: qdrant.NewValueInt(int64(seq))}
+	var answer *qdrant.UpdateResult
+	switch c.operationOf(id, seq) {
+	case upsert:
+		points := []*qdrant.PointStruct{{Id: point, Vectors: qdrant.NewVectorsDense(c.vectorAt(id, seq)), Payload: payload}}
+		answer, err = client.Upsert(ctx, &qdrant.UpsertPoints{CollectionName: c.Collection, Wait: new(true), Points: points})
+	case setPayload:
+		answer, err = client.SetPayload(ctx, &qdrant.SetPayloadPoints{CollectionName: c.Collection, Wait: new(true), PointsSelector: qdrant.NewPointsSelector(point), Payload: payload})
+	case deletion:
+		answer, err = client.Delete(ctx, &qdrant.DeletePoints{CollectionName: c.Collection, Wait: new(true), Points: qdrant.NewPointsSelector(point)})
+	}
+	// Acknowledged means that the write is in the log: the server has promised to keep it, as with Completed.
+	if status := answer.GetStatus(); err == nil && status != qdrant.UpdateStatus_Completed && status != qdrant.UpdateStatus_Acknowledged {
+		return fmt.Errorf("the write was answered with %s", status)
+	}
+	return err
+}
