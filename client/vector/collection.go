@@ -295,6 +295,9 @@ func (c *Collection[T]) AwaitIndexed(ctx context.Context) (Info, error) {
 // Alter changes settings of the collection. It refuses settings that can only be chosen at creation: Shards, Size and
 // CustomSharding. A new replication factor applies to new shards only. To replicate existing shards, create the
 // replicas with the cluster API.
+//
+// Any change but one of the metadata cancels a running optimization, and Qdrant 1.19.0 then brings back the points that
+// were deleted since it began. So do DropVector and AddVectors. After deletes, call AwaitIndexed first.
 func (c *Collection[T]) Alter(ctx context.Context, settings ...Setting) error {
 	act := "altering collection " + c.name
 	wanted, err := gather(settings)

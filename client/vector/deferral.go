@@ -15,6 +15,9 @@ import (
 // A server that builds the index during a load builds segments, merges them and builds larger ones repeatedly. With a
 // delayed index it builds the index once. Until then searches compare all vectors, so this is for collections that
 // nobody searches yet.
+//
+// A Load does not delay the index of a collection that is being optimized: a change of the optimizers would bring back
+// the points that were deleted since the optimization began (qdrant#10364). LoadStats.Deferred says what it did.
 type Deferral int
 
 const (
@@ -23,7 +26,7 @@ const (
 	// DeferAuto delays the index if the collection has no points at the start, or at most as many as Skip, which is a
 	// first load that continues. If the API key may not change collections, Load proceeds without the delay.
 	DeferAuto
-	// DeferAlways always delays the index.
+	// DeferAlways also delays the index of a collection that has points.
 	DeferAlways
 )
 
@@ -144,6 +147,13 @@ func deferIndexing(ctx context.Context, db *DB, name string, info *qdrant.Collec
 	if err != nil {
 		return nil, err
 	}
+	switch busy, _, err := optimizing(ctx, db, collection); {
+	case err != nil:
+		return nil, err
+	case busy:
+		db.config.Logger.Warn("a load does not defer the index, because the collection is being optimized", "collection", collection)
+		return nil, nil //nolint:nilnil // as above
+	}
 	d := &deferral{collection: collection, before: before, since: DeferredSince(info), stop: func() {}}
 	if d.since.IsZero() {
 		d.since = time.Now()
@@ -194,6 +204,11 @@ func (d *deferral) renew(ctx context.Context, db *DB) error {
 // restore restores the previous setting and removes the mark. Calling it twice is safe.
 func (d *deferral) restore(ctx context.Context, db *DB) error {
 	act := "indexing collection " + d.collection + " again"
+	// Somebody else has turned the optimizers on. A mark that is left goes with a later Open or Load. If that cannot be
+	// read, they are most likely still off, and must not stay so.
+	if busy, off, err := optimizing(ctx, db, d.collection); err == nil && busy && !off {
+		return nil
+	}
 	if err := wrap(act, db.Raw().UpdateCollection(ctx, d.restoring())); err != nil {
 		return err
 	}
@@ -201,6 +216,20 @@ func (d *deferral) restore(ctx context.Context, db *DB) error {
 		return fmt.Errorf("%s: %w", act, err)
 	}
 	return nil
+}
+
+// optimizing reports whether any answer shows an optimizer at work, and whether any shows the optimizers turned off. A peer
+// answers for one replica of each shard, its own if it has one, so it asks several times: requests go to the peers in turn.
+func optimizing(ctx context.Context, db *DB, collection string) (busy, off bool, err error) {
+	for range sameLooks {
+		info, err := db.Raw().GetCollectionInfo(ctx, collection)
+		if err != nil {
+			return false, false, wrap("reading the status of collection "+collection, err)
+		}
+		zero := isZero(info.GetConfig().GetOptimizerConfig().GetMaxOptimizationThreads())
+		busy, off = busy || !zero && info.GetStatus() == qdrant.CollectionStatus_Yellow, off || zero
+	}
+	return busy, off, nil
 }
 
 // confirm waits until the collection reports the setting.

@@ -385,3 +385,16 @@ func TestIndexingIsRestoredFirstWherePointsWaitForIt(t *testing.T) {
 		assert.Equal(t, "auto", fake.threads())
 	}
 }
+
+func TestALoadCancelsNoOptimization(t *testing.T) {
+	t.Parallel()
+	fake := newFakeServer()
+	fake.status = qdrant.CollectionStatus_Yellow
+	fake.config.Metadata = (&deferral{before: autoThreads()}).mark(time.Now().Add(-time.Hour))
+	o := small
+	o.DeferIndexing = DeferAlways
+	stats, err := openBooks(t, fake, "shelf").Load(t.Context(), books(100), o)
+	require.NoError(t, err)
+	assert.False(t, stats.Deferred)
+	assert.Zero(t, fake.updates, "neither to defer the index, nor for the mark of a killed load")
+}

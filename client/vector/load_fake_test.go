@@ -54,6 +54,7 @@ type fakeServer struct {
 
 	mu       sync.Mutex
 	config   *qdrant.CollectionConfig
+	status   qdrant.CollectionStatus
 	points   map[string]*qdrant.PointStruct
 	queue    func() *qdrant.UpdateQueueInfo
 	calls    []proto.Message // those that change something, in the order of their coming
@@ -230,7 +231,11 @@ type collectionsServer struct {
 }
 
 func (s collectionsServer) Get(ctx context.Context, r *qdrant.GetCollectionInfoRequest) (*qdrant.GetCollectionInfoResponse, error) {
-	return s.fake.collectionInfo(ctx, r)
+	answer, err := s.fake.collectionInfo(ctx, r)
+	if err == nil && s.fake.status != qdrant.CollectionStatus_UnknownCollectionStatus {
+		answer.Result.Status = s.fake.status
+	}
+	return answer, err
 }
 
 func (s collectionsServer) Update(ctx context.Context, r *qdrant.UpdateCollection) (*qdrant.CollectionOperationResponse, error) {
