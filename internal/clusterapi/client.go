@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -54,6 +55,16 @@ type Error struct {
 
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %d %s: %s", e.Act, e.Status, http.StatusText(e.Status), e.Message)
+}
+
+// noMessage is the message of an answer without a body.
+const noMessage = "no message"
+
+// IsUnknownRoute reports whether the server does not have the requested part of the API. For a missing object, it sends
+// a message with the same status.
+func IsUnknownRoute(err error) bool {
+	answer, is := errors.AsType[*Error](err)
+	return is && answer.Status == http.StatusNotFound && answer.Message == noMessage
 }
 
 // RefusesKey reports whether a status means that the server refuses the API key: it does not know it, or the key does
@@ -194,7 +205,8 @@ func (c *Client) open(ctx context.Context, act, method, path string, request any
 	if err != nil {
 		return nil, fmt.Errorf("%s at %s: encoding the request: %w", act, c.base, err)
 	}
-	return c.send(ctx, act, method, path, http.Header{"Content-Type": {"application/json"}}, bytes.NewReader(encoded))
+	// Without gzip, which costs the server more than to read a page of points.
+	return c.send(ctx, act, method, path, http.Header{"Content-Type": {"application/json"}, "Accept-Encoding": {"identity"}}, bytes.NewReader(encoded))
 }
 
 // send is open with an encoded request.
@@ -238,7 +250,7 @@ func errorText(body []byte) string {
 	if json.Unmarshal(body, &answer) == nil && answer.Status.Error != "" {
 		return answer.Status.Error
 	}
-	return cmp.Or(strings.TrimSpace(string(body)), "no message")
+	return cmp.Or(strings.TrimSpace(string(body)), noMessage)
 }
 
 func collectionPath(name string, rest ...string) string {

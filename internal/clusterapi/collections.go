@@ -55,7 +55,15 @@ func (c *Client) Definition(ctx context.Context, name string) (Definition, error
 // EachConfig calls a function with the configuration of each collection. It reads the telemetry, because the description
 // of a collection fails while one of its shards is away.
 func (c *Client) EachConfig(ctx context.Context, each func(name string, config Object)) error {
-	const act = "reading the settings of the collections"
+	type collection struct {
+		ID     string `json:"id"`
+		Config Object `json:"config"`
+	}
+	return eachCollection(ctx, c, "reading the settings of the collections", func(one collection) { each(one.ID, one.Config) })
+}
+
+// eachCollection decodes the collections of the telemetry one at a time.
+func eachCollection[T any](ctx context.Context, c *Client, act string, each func(T)) error {
 	body, err := c.open(ctx, act, http.MethodGet, "/telemetry?details_level=3", nil)
 	if err != nil {
 		return err
@@ -73,13 +81,10 @@ func (c *Client) EachConfig(ctx context.Context, each func(name string, config O
 		}
 	}
 	element := func() error {
-		var one struct {
-			ID     string `json:"id"`
-			Config Object `json:"config"`
-		}
+		var one T
 		err := jsonv2.UnmarshalDecode(d, &one)
 		if err == nil {
-			each(one.ID, one.Config)
+			each(one)
 		}
 		return err
 	}

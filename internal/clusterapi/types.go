@@ -2,6 +2,7 @@ package clusterapi
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -184,6 +185,13 @@ type Transfer struct {
 	Comment string `json:"comment"`
 }
 
+// Methods of a Transfer.
+const (
+	StreamRecords = "stream_records"
+	Snapshot      = "snapshot"
+	WALDelta      = "wal_delta"
+)
+
 // CollectionCluster is one peer's view of the replicas of a collection.
 type CollectionCluster struct {
 	PeerID     PeerID
@@ -356,6 +364,11 @@ func (id PointID) String() string {
 		return id.UUID
 	}
 	return strconv.FormatUint(id.Num, 10)
+}
+
+// Compare orders ids as a scroll does: numbers first, then UUIDs.
+func (id PointID) Compare(other PointID) int {
+	return cmp.Or(cmp.Compare(id.UUID, other.UUID), cmp.Compare(id.Num, other.Num))
 }
 
 // MarshalJSON encodes the id as a number or a string.
