@@ -45,7 +45,7 @@ jq -e --arg name "$name" '.collections[] | select(.name == $name)' "$work/conten
   fail "the backup has no collection $name; it has $(jq -c '[.collections[].name]' "$work/contents")"
 
 call PUT "$path?timeout=120" "$(field --argjson n "$replicas" '.config | . + .params | del(.params) |
-  .hnsw_config.full_scan_threshold |= ([., 10] | max) |
+  .hnsw_config.full_scan_threshold |= ([., 10] | max) | .strict_mode_config.enabled = false |
   .replication_factor = $n | .write_consistency_factor = ([$n, .write_consistency_factor] | min)')"
 call PATCH "$path" "$(field '{params: .config.params | {read_fan_out_factor, read_fan_out_delay_ms}}')"
 
@@ -64,6 +64,27 @@ while read -r index; do
   call PUT "$path/index?wait=true" "$index"
 done < <(field '.indexes | to_entries[] | {field_name: .key, field_schema: .value}')
 
+# remove_deleted SHARD URL deletes the points of a restored shard that are not among its live ids, if the backup lists them.
+remove_deleted() {
+  local entry offset=null batch list
+  entry=$(field --argjson id "$1" '.shards[] | select(.id == $id and .liveIds)')
+  [ -n "$entry" ] || return 0
+  while read -r list; do
+    unpack "$list" "$work/list"
+    cat "$work/list"
+  done < <(jq -c '.liveIds[]' <<<"$entry") >"$work/live"
+  while :; do
+    first=$2 call POST "$path/shards/$1/points/scroll" "{\"offset\": $offset, \"limit\": 10000, \"with_payload\": false}"
+    jq '.result.points[].id' "$work/answer"
+    offset=$(jq .result.next_page_offset "$work/answer")
+    [ "$offset" != null ] || break
+  done >"$work/restored"
+  LC_ALL=C sort -o "$work/live" "$work/live"
+  LC_ALL=C sort "$work/restored" | LC_ALL=C comm -23 - "$work/live" |
+    jq -cs --argjson entry "$entry" 'range(0; length; 1000) as $i | {points: .[$i:$i + 1000], shard_key: $entry.shardKey}' >"$work/deletes"
+  while read -r batch; do call POST "$path/points/delete?wait=true" "$batch"; done <"$work/deletes"
+}
+
 while read -r shard object; do
   unpack "$object" "$work/shard.tar"
   [ "$(tar --list --file "$work/shard.tar" | tail -n 1)" = shard_config.json ] || fail "shard $shard is not complete"
@@ -72,12 +93,16 @@ while read -r shard object; do
     request "$url/$path/cluster"
     if jq -e --argjson id "$shard" 'any(.result.local_shards[]; .shard_id == $id)' "$work/answer" >/dev/null; then
       jq .result.peer_id "$work/answer" >>"$work/peers"
+      holder=$url
       request "$url/$path/shards/$shard/snapshots/upload?priority=no_sync" --form "snapshot=@$work/shard.tar"
     fi
   done
   sent=$(($(sort -u "$work/peers" | wc -l)))
   [ "$sent" = "$replicas" ] || fail "shard $shard went to $sent of $replicas replicas: delete $name, and name every peer"
+  remove_deleted "$shard" "$holder"
 done < <(field -r '.shards[]? | "\(.id) \(.object | tojson)"')
+call PATCH "$path" "$(field '{strict_mode_config: {enabled: (.config.strict_mode_config.enabled // false)}}')"
+field -r '.shards[]? | select(.suspect) | "shard \(.id) may hold deleted points: \(.suspect)"' >&2
 
 # Aliases that exist stay as they are.
 request "$first/aliases"

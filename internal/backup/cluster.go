@@ -206,3 +206,20 @@ func (c Cluster) atLeader(ctx context.Context, step func(context.Context, member
 		return step(ctx, m)
 	})
 }
+
+// Active returns the clients of the peers with an Active replica of a shard. settled is true if there is no other replica,
+// and no transfer.
+func (c Cluster) Active(ctx context.Context, collection string, shard clusterapi.ShardID) (peers map[clusterapi.PeerID]*clusterapi.Client, settled bool, err error) {
+	r, err := c.replicas(ctx, collection, shard)
+	return r.active, r.settled, err
+}
+
+// Collections returns the leader's view of all collections.
+func (c Cluster) Collections(ctx context.Context) (collections []clusterapi.CollectionState, err error) {
+	err = c.atLeader(ctx, func(ctx context.Context, m members) error {
+		state, err := m.leader.State(ctx)
+		collections = state.Collections
+		return err
+	})
+	return collections, err
+}

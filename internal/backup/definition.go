@@ -88,7 +88,8 @@ func correction(want, got object) object {
 	return request
 }
 
-// completion returns the update that undoes the changes of creation.
+// completion returns the update that undoes the changes of creation. A change of the optimizers would undo the deletes of
+// removeDeleted, but a collection with prevent_unoptimized has no lists of ids.
 func completion(config object) object {
 	request := object{}
 	if config.Child("strict_mode_config")["enabled"] == true {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -15,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
 )
 
 // replica is a restored copy of a shard.
@@ -71,6 +73,11 @@ func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica)
 	if err := j.send(ctx, p, s, at, before); err != nil {
 		return nil, err
 	}
+	at.peer = slices.Collect(maps.Values(before.active))[0]
+	removed, err := j.removeDeleted(ctx, p, s, at)
+	if err != nil {
+		return nil, err
+	}
 	// A transfer that began before the upload would carry the empty shard.
 	after, err := j.Cluster.replicas(ctx, at.collection, at.shard)
 	if err != nil {
@@ -81,11 +88,15 @@ func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica)
 	}
 	for _, one = range after.active {
 		points, exact, err := count(ctx, one, at.collection, at.shard)
+		if err == nil && !exact && s.Points.Idle {
+			points, exact = 0, true
+			err = compare.EachID(ctx, one, at.collection, at.shard, func(ids []clusterapi.PointID) error { points += int64(len(ids)); return nil })
+		}
 		if err != nil {
 			return nil, err
 		}
 		s.Points.Estimated = s.Points.Estimated || !exact
-		if err := j.differs(p, at.String(), s.Points.Check(points)); err != nil {
+		if err := j.differs(p, at.String(), s.Points.Check(points, removed)); err != nil {
 			return nil, err
 		}
 	}

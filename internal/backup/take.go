@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -186,11 +185,19 @@ func (t *taker) attach(sources []source) (missing []task) {
 func (t *taker) commit(ctx context.Context, sources []source, server string) (catalog.Summary, error) {
 	contents := catalog.Contents{Summary: t.summary}
 	sum := &contents.Summary
-	sum.Ended, sum.Server, sum.Collections = time.Now().UTC(), server, len(sources)
+	sum.Ended, sum.Server, sum.Collections, sum.DeletesChecked = time.Now().UTC(), server, len(sources), true
 	for _, s := range sources {
 		contents.Collections = append(contents.Collections, s.Collection)
 		for _, shard := range s.Shards {
-			sum.Shards, sum.Points, sum.Stored = sum.Shards+1, sum.Points+shard.Points.After, sum.Stored+shard.Object.Stored
+			sum.Shards, sum.Points = sum.Shards+1, sum.Points+shard.Points.After
+			for _, object := range shard.Objects() {
+				sum.Stored += object.Stored
+			}
+			sum.DeletesChecked = sum.DeletesChecked && shard.DeletesChecked
+			if shard.Suspect != "" {
+				sum.Suspect++
+				t.Log.Warn(fmt.Sprintf("shard %s/%d may hold deleted points: %s", s.Name, shard.ID, shard.Suspect))
+			}
 		}
 	}
 	// A signal between the write of the manifest and its answer would report a complete backup as failed.
@@ -226,7 +233,7 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 // attempt copies one replica. The cluster acknowledges a write only after it has deactivated the replicas that missed
 // it, so a replica that is Active before and after has every write that was acknowledged before.
 func (t *taker) attempt(ctx context.Context, task task, failures map[clusterapi.PeerID]int) error {
-	snapshot := catalog.Snapshot{Started: time.Now().UTC()}
+	snapshot := catalog.Snapshot{Started: time.Now().UTC(), DeletesChecked: true}
 	before, err := t.Cluster.replicas(ctx, task.source.Name, task.shard)
 	if err != nil {
 		return err
@@ -234,16 +241,15 @@ func (t *taker) attempt(ctx context.Context, task task, failures map[clusterapi.
 	if len(before.active) == 0 {
 		return errors.New("no peer that answers has an Active replica: see shepherd status")
 	}
-	t.mu.Lock()
-	peer := slices.MinFunc(slices.Collect(maps.Keys(before.active)), func(a, b clusterapi.PeerID) int {
-		return cmp.Or(failures[a]-failures[b], t.streams[a]-t.streams[b])
-	})
-	t.streams[peer]++
-	t.mu.Unlock()
-	failures[peer]++
-
+	from, err := t.choose(ctx, task, before, failures, &snapshot)
+	if err == nil {
+		err = t.excludeDeleted(ctx, task, from, &snapshot)
+	}
+	if err != nil {
+		return err
+	}
 	snapshot.Object, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".tar", t.Format, func(to io.Writer) (err error) {
-		if snapshot.Points, err = t.stream(ctx, to, before.active[peer], task); err != nil {
+		if snapshot.Points, err = t.stream(ctx, to, from, task); err != nil {
 			return err
 		}
 		// An election must not cost a stream of an hour, so this look is repeated by itself.
@@ -254,13 +260,19 @@ func (t *taker) attempt(ctx context.Context, task task, failures map[clusterapi.
 			}
 			return err
 		})
-		if err == nil && after.active[peer] == nil {
-			return fmt.Errorf("the replica on peer %s is no longer Active", peer)
+		if err == nil && after.active[from.id] == nil {
+			return fmt.Errorf("the replica on peer %s is no longer Active", from.id)
 		}
 		return err
 	})
 	if err != nil {
 		return err
+	}
+	// Otherwise a point that has replaced another one since the first list would be removed, and neither would be left.
+	if snapshot.Live != nil && !snapshot.Points.Idle {
+		if err := t.listLive(ctx, task, from, &snapshot); err != nil {
+			return err
+		}
 	}
 	snapshot.Ended = time.Now().UTC()
 	if err := t.Catalog.NoteProgress(ctx, t.summary.ID, task.name, snapshot); err != nil {
@@ -274,11 +286,11 @@ func (t *taker) attempt(ctx context.Context, task task, failures map[clusterapi.
 }
 
 // stream writes the snapshot of a replica, and counts its points.
-func (t *taker) stream(ctx context.Context, to io.Writer, peer *clusterapi.Client, task task) (counts catalog.Counts, err error) {
+func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task task) (counts catalog.Counts, err error) {
+	peer := from.peer
 	ctx, meter, stop := t.Progress.meter(ctx)
 	defer stop()
-	// Such a collection hides new points from counts until they are indexed.
-	counts.Estimated = task.source.Config.Child("optimizer_config")["prevent_unoptimized"] == true
+	counts.Estimated = task.source.hidesPoints()
 	counting := func(into *int64) error {
 		points, exact, err := count(ctx, peer, task.source.Name, task.shard)
 		*into, counts.Estimated = points, counts.Estimated || !exact
@@ -300,8 +312,20 @@ func (t *taker) stream(ctx context.Context, to io.Writer, peer *clusterapi.Clien
 	if err = archive.CopySnapshot(io.MultiWriter(meter, to), snapshot); err != nil {
 		stop()
 	}
-	err = cmp.Or(err, <-counted)
-	return counts, err
+	if err = cmp.Or(err, <-counted); err != nil {
+		return counts, err
+	}
+	status, err := task.status(ctx, peer)
+	idle := err == nil && status.Queue.IdleSince(from.status.Queue)
+	switch counts.Written = !idle; {
+	case from.points < 0:
+	case idle && from.status.Queue.Deferred == 0:
+		counts = catalog.Counts{Before: from.points, After: from.points, Idle: true}
+	// Points that were deleted after the replica was chosen may be in the snapshot.
+	case from.points > max(counts.Before, counts.After):
+		counts.Before, counts.After = from.points, min(counts.Before, counts.After)
+	}
+	return counts, nil
 }
 
 // exactUpTo bounds exact counts, for which the server collects all ids in memory.

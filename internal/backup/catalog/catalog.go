@@ -2,6 +2,7 @@
 // that object lock works.
 //
 //	v1/data/ID/NAME-RANDOM.tar.zst.age       the snapshot of a shard
+//	v1/data/ID/NAME-RANDOM.ids1.zst.age      a list of its ids
 //	v1/data/ID/contents-RANDOM.json.zst.age  Contents
 //	v1/progress/ID/NAME.json                 a shard is stored; for a backup that continues
 //	v1/manifests/ID.json                     Manifest
@@ -230,8 +231,8 @@ func (c Catalog) CheckObjects(ctx context.Context, id ID, collections []Collecti
 	}
 	for _, collection := range collections {
 		for _, s := range collection.Shards {
-			if size, found := sizes[s.Object.Key]; !found || size != s.Object.Stored {
-				return archive.Damaged("the object of shard %s/%d is missing or has another size: %s%s", collection.Name, s.ID, c.Store, s.Object.Key)
+			if key := s.missing(sizes); key != "" {
+				return archive.Damaged("the object of shard %s/%d is missing or has another size: %s%s", collection.Name, s.ID, c.Store, key)
 			}
 		}
 	}
@@ -261,7 +262,7 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 		}
 		var s Snapshot
 		name := strings.TrimSuffix(path.Base(note.Key), ".json")
-		if c.Keys.open(text, &s) == nil && strings.HasPrefix(s.Object.Key, under(data, id)+name) && sizes[s.Object.Key] == s.Object.Stored {
+		if c.Keys.open(text, &s) == nil && strings.HasPrefix(s.Object.Key, under(data, id)+name) && s.missing(sizes) == "" {
 			snapshots[name] = s
 		}
 	}

@@ -47,6 +47,22 @@ type Summary struct {
 	Points      int64  `json:"points"`
 	// Stored counts the bytes of the shards' objects.
 	Stored int64 `json:"stored"`
+	// DeletesChecked is false if a release has taken the backup that did not look for deleted points. Suspect counts the
+	// shards that may hold some all the same.
+	DeletesChecked bool `json:"deletesChecked,omitempty"`
+	Suspect        int  `json:"suspectShards,omitempty"`
+}
+
+// Caveat returns a sentence if the backup may hold deleted points, or "".
+func (s Summary) Caveat() string {
+	switch {
+	case s.Suspect > 0:
+		return fmt.Sprintf("%d of its shards may hold deleted points", s.Suspect)
+	case !s.DeletesChecked && s.Shards > 0:
+		return "it may hold deleted points, because an earlier release of shepherd has taken it"
+	default:
+		return ""
+	}
 }
 
 // Manifest is written last: a backup without one does not exist.
@@ -94,6 +110,33 @@ type Snapshot struct {
 	Started time.Time `json:"started"`
 	Ended   time.Time `json:"ended"`
 	Points  Counts    `json:"points"`
+	// Live lists the ids that the replica had, if it was optimizing: before the snapshot, and after it if it was written to.
+	// A restore deletes the points that are in no list.
+	Live []Object `json:"liveIds,omitempty"`
+	// Differing lists ids that only some of the Active replicas had.
+	Differing *Object `json:"differingIds,omitempty"`
+	// DeletesChecked is as in Summary. Suspect says why the snapshot may hold deleted points all the same.
+	DeletesChecked bool   `json:"deletesChecked,omitempty"`
+	Suspect        string `json:"suspect,omitempty"`
+}
+
+// Objects returns all objects of the snapshot.
+func (s Snapshot) Objects() []Object {
+	objects := append([]Object{s.Object}, s.Live...)
+	if s.Differing != nil {
+		objects = append(objects, *s.Differing)
+	}
+	return objects
+}
+
+// missing returns the key of an object that is not among the sizes, or has another one; otherwise "".
+func (s Snapshot) missing(sizes map[string]int64) string {
+	for _, o := range s.Objects() {
+		if size, found := sizes[o.Key]; !found || size != o.Stored {
+			return o.Key
+		}
+	}
+	return ""
 }
 
 // Counts are the points of a replica right before and right after the server froze it for the snapshot.
@@ -102,17 +145,24 @@ type Counts struct {
 	After  int64 `json:"after"`
 	// Estimated is true if the server could not count exactly.
 	Estimated bool `json:"estimated,omitempty"`
+	// Idle is true if nothing was written in between, and Written if something was. Both are false if that is unknown.
+	Idle    bool `json:"idle,omitempty"`
+	Written bool `json:"written,omitempty"`
 }
 
-// Check returns an error if a restored shard cannot have so many points. Points may have come and gone between the two
-// counts, so there is a margin: 1 %, and more if the counts show writes. Only a fingerprint is exact.
-func (c Counts) Check(points int64) error {
+// Check returns an error if a restored shard cannot have so many points, after so many others were removed from it.
+// Unless the source was idle, points may have come and gone between the two counts, so there is a margin: 1 %, and more
+// after writes. Some of the removed points may then be new ones.
+func (c Counts) Check(points, removed int64) error {
 	least, most := min(c.Before, c.After), max(c.Before, c.After)
 	margin := (most + 99) / 100
-	if least != most {
+	switch {
+	case c.Idle:
+		margin, removed = 0, 0
+	case least != most || c.Written:
 		margin += most - least + 100
 	}
-	if c.Estimated && points >= least/2-margin || points >= least-margin && points <= most+margin {
+	if c.Estimated && points+removed >= least/2-margin || points+removed >= least-margin && points <= most+margin {
 		return nil
 	}
 	return fmt.Errorf("it has %d points, but the source had %d to %d", points, least, most)

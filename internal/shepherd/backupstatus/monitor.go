@@ -18,7 +18,7 @@ type Monitor struct {
 	RPO, RTO, VerifyWithin time.Duration
 }
 
-type metrics struct{ objective, failed, progress, count, newest, verified, points, bytes, restore *prometheus.GaugeVec }
+type metrics struct{ objective, failed, progress, count, newest, verified, points, suspect, bytes, restore *prometheus.GaugeVec }
 
 func newMetrics(registerer prometheus.Registerer) metrics {
 	gauge := Gauges(registerer)
@@ -30,6 +30,7 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 		newest:    gauge("shepherd_backup_newest_timestamp_seconds", "Start of the newest backup without a known problem; 0 if there is none."),
 		verified:  gauge("shepherd_backup_verified_timestamp_seconds", "Start of the newest verified backup; 0 if there is none."),
 		points:    gauge("shepherd_backup_points", "Points in the newest backup."),
+		suspect:   gauge("shepherd_backup_suspect_shards", "Shards of the newest backup that may hold deleted points."),
 		bytes:     gauge("shepherd_backup_stored_bytes", "Size of all complete backups."),
 		restore:   gauge("shepherd_backup_restore_seconds", "How long the verification of the newest verified backup took."),
 	}
@@ -67,6 +68,7 @@ func (g metrics) show(list catalog.Backups) {
 	g.count.WithLabelValues().Set(float64(len(list)))
 	g.bytes.WithLabelValues().Set(float64(stored))
 	g.points.WithLabelValues().Set(float64(newest.Points))
+	g.suspect.WithLabelValues().Set(float64(newest.Suspect))
 	g.newest.WithLabelValues().Set(float64(max(0, newest.Started.Unix())))
 	g.verified.WithLabelValues().Set(float64(max(0, verified.Started.Unix())))
 	g.failed.WithLabelValues("verify").Set(one(anyTried && !tried.Verified()))
