@@ -113,7 +113,7 @@ collection:
   replicationFactor: null
   # -- Copies that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
-  # With 1, a peer that is cut off from the others still acknowledges writes, and these writes are lost when it
+  # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it
   # reconnects. With 2 of 3 copies, no acknowledged write is lost.
   # @type: integer|null
   # @default: the server's 1
@@ -333,7 +333,8 @@ rebalance:
   # @min: 1
   # @max: 32
   maxConcurrentTransfers: 2
-  # -- Method of shard transfers. null: the server decides (snapshot from 1.18 on).
+  # -- Method of shepherd's shard transfers. null: snapshot for a replica of 64 MiB or more that is not optimizing, else
+  # stream_records. A snapshot spares the receiver the index build, but can bring deleted points back until the repair.
   # @type: string|null
   # @enum: stream_records, snapshot, wal_delta
   method: null
@@ -348,6 +349,27 @@ rebalance:
   # -- Read the zones from the nodes when pods have no zone label (before Kubernetes 1.35). Creates a ClusterRole that
   # can read nodes.
   readNodeZones: false
+
+# -- Shepherd compares replicas after each transfer and recovery, and in a slow walk through all shards
+# (docs/operations/compare.md). Needs shepherd.
+compare:
+  # -- Budget of the walk. A request reads about 2 MiB of one replica. 0 turns the walk off.
+  # @min: 0
+  # @max: 60000
+  requestsPerMinute: 60
+  # -- Repair a replica into which a transfer has brought deleted points back. If false, shepherd only reports it, as it
+  # does all other differences.
+  repairTransfers: true
+
+# -- A peer that is cut off from the others acknowledges writes that are lost later. The fence ends its server until
+# the pod reaches its peers again (docs/operations/fence.md). Needs shepherd.
+fence:
+  # -- Fence a server that is cut off.
+  enabled: true
+  # -- Seconds without a majority until the fence. A server whose packets are dropped acknowledges alone after about 16.
+  # @min: 3
+  # @max: 60
+  afterSeconds: 5
 
 # -- What shepherd does about a peer that lost its data. Needs shepherd.
 recovery:

@@ -31,6 +31,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
@@ -47,6 +48,8 @@ var shepherdFaults = map[string]fault{
 	"silent-servers":           {alerts: `{ShepherdNotObserving: {threshold: 10}}`, happen: silentServers},
 	"no-kubernetes":            {alerts: `{ShepherdKubernetesErrors: {threshold: 2}}`, happen: noKubernetes},
 	"a-leader-that-is-cut-off": {happen: leaderCutOff},
+	"a-fenced-peer":            {happen: fencedPeer},
+	"replicas-that-differ":     {happen: differingReplicas},
 	"failing-transfers":        {happen: failingTransfers},
 	"a-transfer-that-hangs":    {alerts: `{ShepherdTransferStuck: {threshold: 5}}`, happen: hangingTransfer},
 	"a-peer-without-a-report":  {happen: noReport},
@@ -87,6 +90,7 @@ func (r *release) tend(t *testing.T, m *managed, dial dial) {
 func (r *release) managedServers(t *testing.T, c *qdrantprocess.Cluster) {
 	t.Helper()
 	m := &managed{Release: shepherdtest.New(t, len(c.Servers), qdranttest.Options{})}
+	m.Env["SHEPHERD_COMPARE_REQUESTS_PER_MINUTE"] = "60"
 	for id, server := range peersOf(t, c) {
 		claims := m.API.CoreV1().PersistentVolumeClaims(shepherdtest.Namespace)
 		claim, err := claims.Get(t.Context(), "qdrant-storage-"+server.Name, metav1.GetOptions{})
@@ -185,6 +189,29 @@ func noKubernetes(t *testing.T, r *release) {
 func leaderCutOff(t *testing.T, r *release) {
 	m := r.managed(t, 3, qdranttest.Options{})
 	r.fires(t, func() { m.Cluster.Server(0).Isolate() }, "ShepherdLeadersDisagree")
+}
+
+// fencedPeer has a sidecar that reaches only the REST ports, which are none of those that it probes.
+func fencedPeer(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{})
+	r.fires(t, func() {
+		m.run(t, m.DialFrom(1), m.podEnv(t, 1), "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+qdrantprocess.FreeAddress(t), "--fence-after=3s")
+	}, "ShepherdPeerFenced")
+}
+
+// differingReplicas has a replica that is put back to the time before a write.
+func differingReplicas(t *testing.T, r *release) {
+	c := r.cluster(t, 2)
+	words := c.Servers[0].URL() + "/collections/words"
+	send(t, http.StatusOK, http.MethodPut, words+"?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 2}`)
+	require.NoError(t, c.AwaitActive(t.Context(), "words", 2))
+	empty, err := clusterapi.New(c.Servers[0].URL(), "").SnapshotShard(t.Context(), "words", 0)
+	require.NoError(t, err)
+	send(t, http.StatusOK, http.MethodPut, words+"/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2]}]}`)
+	r.managedServers(t, c)
+	r.fires(t, func() {
+		send(t, http.StatusOK, http.MethodPut, words+"/shards/0/snapshots/recover?wait=true", `{"priority": "no_sync", "location": "`+empty+`"}`)
+	}, "ShepherdReplicasDiffer")
 }
 
 func failingTransfers(t *testing.T, r *release) {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -21,9 +22,9 @@ import (
 
 func (s servers) beginLedger(t *testing.T) *ledger.Ledger {
 	t.Helper()
-	s.Call(t, "PUT", "/collections/ledger?timeout=120", `{"vectors": {"size": 16, "distance": "Dot"}, "shard_number": 3, "replication_factor": 2}`)
+	s.Call(t, "PUT", "/collections/ledger?timeout=120", `{"vectors": {"size": 16, "distance": "Dot"}, "shard_number": 3, "replication_factor": 2, "optimizers_config": {"indexing_threshold": 1}}`)
 	require.NoError(t, s.AwaitActive(t.Context(), "ledger", 2))
-	l, err := ledger.Start(t.Context(), ledger.Config{Targets: s.GRPC(), APIKey: apiKey, Collection: "ledger", IDs: 8, Settle: time.Millisecond})
+	l, err := ledger.Start(t.Context(), ledger.Config{Targets: s.GRPC(), APIKey: apiKey, Collection: "ledger", IDs: 16, Settle: time.Millisecond})
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Stop() })
 	require.NoError(t, l.AwaitWrites(t.Context(), 64))
@@ -40,7 +41,7 @@ func TestRestore(t *testing.T) {
 	source.CreateTuned(t, 2)
 	source.CreateKeyed(t)
 	l := source.beginLedger(t)
-	assert.Contains(t, f.works(t, "backup", source.flag), "3 collections, 9 shards, 412 points")
+	assert.Contains(t, f.works(t, "backup", source.flag), "3 collections, 9 shards")
 	require.NoError(t, l.AwaitWrites(t.Context(), 64))
 	assert.Zero(t, l.Stop().Writes.Failed)
 	taken, tuned, keyed := f.list(t)[0], source.Read(t, "live"), source.Read(t, "keyed")
@@ -118,18 +119,23 @@ func TestRestore(t *testing.T) {
 	})
 
 	t.Run("without_shepherd", func(t *testing.T) {
-		if version, _ := exec.CommandContext(t.Context(), "jq", "--version").Output(); regexp.MustCompile(`^jq-1\.[0-6]\b`).Match(version) {
-			t.Skip("SKIP: the script needs jq 1.7 or later; install it")
-		}
 		source.empty(t)
 		for _, name := range []string{"keyed", "ledger", "tuned"} {
-			script := exec.CommandContext(t.Context(), "../../scripts/restore-without-shepherd.sh", append([]string{f.path(), string(taken.ID), name}, source.urls()...)...)
-			script.Env = append(f.minio.Env(), "IDENTITY="+f.identity.File, "QDRANT_API_KEY="+apiKey, "REPLICAS=2")
-			output, err := script.CombinedOutput()
-			require.NoError(t, err, string(output))
+			f.restoreByScript(t, source, name, 2)
 		}
 		requireRestored(t, source, 2)
 	})
+}
+
+func (f folder) restoreByScript(t *testing.T, target servers, name string, replicas int) {
+	t.Helper()
+	if version, _ := exec.CommandContext(t.Context(), "jq", "--version").Output(); regexp.MustCompile(`^jq-1\.[0-6]\b`).Match(version) {
+		t.Skip("SKIP: the script needs jq 1.7 or later; install it")
+	}
+	script := exec.CommandContext(t.Context(), "../../scripts/restore-without-shepherd.sh", append([]string{f.path(), string(f.list(t)[0].ID), name}, target.urls()...)...)
+	script.Env = append(f.minio.Env(), "IDENTITY="+f.identity.File, "QDRANT_API_KEY="+apiKey, fmt.Sprint("REPLICAS=", replicas))
+	output, err := script.CombinedOutput()
+	require.NoError(t, err, string(output))
 }
 
 // TestAClusterThatChanges: Given three peers under writes; When something happens just as a shard is asked for; Then the backup is

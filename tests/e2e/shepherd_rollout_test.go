@@ -181,7 +181,7 @@ func TestShepherdRollouts(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: nodes can be cut off only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}
-		// One acknowledgement is not enough here: the peer that is cut off goes on giving it, alone. Two of three copies can't be on its side.
+		// Two of three copies can't be on the side that is cut off. TestPartitions has one acknowledgement.
 		s := l.beginSceneWith(t, d.beginLedgerOf(t, 3, 2))
 		node := d.Pods(t)[1].Spec.NodeName
 		step(t, node+" is cut off from the other workers", func() {

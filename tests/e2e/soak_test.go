@@ -38,7 +38,7 @@ const (
 
 // TestSoak: Given three peers under shepherd, 100,000 vectors and a ledger; When random actions follow one another (rollouts, some turned back
 // half-way, pods deleted, drained and killed, peers that come and go, a network that is cut), with tend killed at random meanwhile; Then
-// no two pods stop voluntarily at the same time, and no acknowledged write is lost.
+// no two pods stop voluntarily at the same time, no acknowledged write is lost, no deleted point returns, and only a cut causes a fence.
 func TestSoak(t *testing.T) {
 	c := requireCluster(t)
 	if !c.NodesAreContainers() {
@@ -101,17 +101,12 @@ var actions = []action{
 	{"peers are added or removed, and it is turned back half-way", 2, (*soak).rescaleAndBack, false},
 }
 
-// chapter runs some actions under one ledger. In every fourth chapter, a node is also cut off. Its ledger then requires two acknowledgements,
-// because a peer that is cut off still acknowledges writes alone.
+// chapter runs some actions under one ledger. In every fourth chapter, a node is also cut off.
 func (s *soak) chapter(t *testing.T) {
 	cut := s.random.IntN(4) == 0
-	copies, consistency := 2, 1
-	if cut {
-		copies, consistency = 3, 2
-	}
 	// The kubelet waits twice as long after each kill, up to five minutes. A new pod begins with no delay.
 	require.NoError(t, s.cluster.CoreV1().Pods(s.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: tendSelector}))
-	scene := s.library.beginSceneWith(t, s.beginLedgerOf(t, copies, consistency))
+	scene := s.library.beginScene(t)
 	scene.tolerated = 1 << 30 // kills cost requests; what counts here is what was acknowledged
 	count := 3 + s.random.IntN(4)
 	at := s.random.IntN(count)
@@ -121,8 +116,12 @@ func (s *soak) chapter(t *testing.T) {
 		if cut && i == at {
 			next = action{name: "a node is cut off", do: (*soak).cutOff}
 		}
+		began := time.Now()
 		s.perform(t, next, tendDies, after)
 		scene.awaitWhole(t, s.size)
+		if !cut || i != at {
+			require.NoError(t, s.unfencedSince(began)(t.Context()), "there was no cut")
+		}
 		scene.requireWrites(t, "after "+next.name)
 	}
 	scene.requireNothingLost(t, s.size)

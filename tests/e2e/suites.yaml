@@ -53,6 +53,10 @@ suites:
     subject: the leader, the API server and the network fail in the middle of a change
     tests: [TestInterruptions]
     uses: []
+  - name: partitions
+    subject: a pod that is cut off from its peers, with the fence and without
+    tests: [TestPartitions]
+    uses: []
   - name: losses
     subject: volumes that are lost or put back, and what the ledger sees of it
     tests: [TestShepherdLosses, TestLostVolume, TestLedgerSeesLoss]

@@ -155,12 +155,12 @@ func TestNetworkPoliciesWithShepherd(t *testing.T) {
 		}},
 		"metrics are for those that may read them": {values: withShepherd, want: func(t *testing.T, o chart.Objects) {
 			for _, name := range []string{chart.Fullname, tendPolicy} {
-				assert.Equal(t, []networkingv1.NetworkPolicyPeer{monitoring}, allowedTo(t, o.NetworkPolicy(t, name), "6338"), name)
+				assert.Equal(t, []networkingv1.NetworkPolicyPeer{monitoring}, scrapers(t, o.NetworkPolicy(t, name)), name)
 			}
 		}},
 		"and for nobody else": {values: withShepherd + `networkPolicy: {metrics: []}`, want: func(t *testing.T, o chart.Objects) {
 			for _, name := range []string{chart.Fullname, tendPolicy} {
-				assert.Empty(t, allowedTo(t, o.NetworkPolicy(t, name), "6338"), name)
+				assert.Empty(t, scrapers(t, o.NetworkPolicy(t, name)), name)
 			}
 			assert.Empty(t, o.NetworkPolicy(t, tendPolicy).Spec.Ingress)
 			assert.Contains(t, o.NetworkPolicy(t, tendPolicy).Spec.PolicyTypes, networkingv1.PolicyTypeIngress, "an empty list is nobody")
@@ -212,4 +212,12 @@ func isLetIn(t *testing.T, o chart.Objects) {
 		require.NoError(t, err)
 		return selector.Matches(labels.Set(pod.Labels))
 	}))
+}
+
+// scrapers returns who reaches shepherd's metrics, apart from the peers, whose sidecars probe that port.
+func scrapers(t *testing.T, policy *networkingv1.NetworkPolicy) []networkingv1.NetworkPolicyPeer {
+	t.Helper()
+	all, peers := allowedTo(t, policy, "6338"), allowedTo(t, policy, "6335")
+	require.Subset(t, all, peers)
+	return all[len(peers):]
 }

@@ -128,7 +128,7 @@ func TestShepherdInThePod(t *testing.T) {
 			assert.Equal(t, &corev1.HTTPGetAction{Path: "/ready", Port: intstr.FromInt32(6337), Scheme: "HTTP"}, server.ReadinessProbe.HTTPGet)
 			assert.Equal(t, "/healthz", server.StartupProbe.HTTPGet.Path)
 			assert.Equal(t, intstr.FromString("http"), server.StartupProbe.HTTPGet.Port)
-			assert.Equal(t, "/livez", server.LivenessProbe.HTTPGet.Path, "a sidecar that hangs must not kill the server")
+			assert.Contains(t, server.LivenessProbe.Exec.Command[2], "localhost/6333", "a sidecar that hangs must not kill the server")
 		}},
 		"a stop asks the sidecar": {values: withShepherd, want: func(t *testing.T, o chart.Objects) {
 			stop := o.Server(t).Lifecycle.PreStop

@@ -218,7 +218,7 @@ groups:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDrainBlocked.md
 
       - alert: ShepherdNeedsAttention
-        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull"}) > 0
+        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
         labels:
           severity: warning
@@ -230,6 +230,33 @@ groups:
           runbook: >-
             /shepherd status and the Events of the StatefulSet describe the problem and the options, with the command.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNeedsAttention.md
+
+      - alert: ShepherdReplicasDiffer
+        expr: sum by (namespace, job, collection) (shepherd_differing_points{job="shepherd"}) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: Replicas of collection {{ $labels.collection }} differ
+          description: >-
+            Active replicas differ in at least {{ $value }} points, so the result of a read depends on the peer that answers.
+          runbook: >-
+            /shepherd compare shows how they differ, and /shepherd repair overwrites them with the replica that you name.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasDiffer.md
+
+      - alert: ShepherdPeerFenced
+        expr: |-
+          time() - max by (namespace, job, pod) (shepherd_last_fenced_timestamp_seconds{job="shepherd"}) < 900
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.pod }} was cut off from its peers'
+          description: >-
+            Its server is fenced, or was within the last 15 minutes. It starts again when the pod reaches its peers.
+          runbook: >-
+            /shepherd status shows whether the fence lasts. Check the network between the nodes, and the network policies.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPeerFenced.md
 
       - alert: ShepherdPeersWithoutPod
         expr: max by (namespace, job) (shepherd_peers_without_pod{job="shepherd"}) > 0

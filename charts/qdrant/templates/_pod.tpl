@@ -141,7 +141,23 @@ securityContext:
     {{- end }}
   {{- if .Values.probes.liveness.enabled }}
   livenessProbe:
-    {{- include "qdrant.pod.probe" (dict "root" . "path" "/livez" "probe" .Values.probes.liveness) | nindent 4 }}
+    {{- $probe := include "qdrant.pod.probe" (dict "root" . "path" "/livez" "probe" .Values.probes.liveness) }}
+    {{- if include "qdrant.fences" . }}
+    # It passes while the server is fenced, or loads its collections after that. Otherwise the server must react: with
+    # TLS, by closing the connection.
+    exec:
+      command:
+        - /bin/bash
+        - -c
+        - |
+          [ -e "$QDRANT_INIT_FILE_PATH" ] || exit 0
+          exec 3<>/dev/tcp/localhost/6333 || exit 1
+          trap '' PIPE
+          printf 'GET /livez HTTP/1.0\r\n\r\n' >&3
+          read -r _ <&3 || true
+    {{- $probe = omit (fromYaml $probe) "httpGet" | toYaml }}
+    {{- end }}
+    {{- $probe | nindent 4 }}
   {{- end }}
   {{- if .Values.shepherd.enabled }}
   lifecycle:

@@ -60,6 +60,11 @@ StatefulSet is refused.
 {{- end }}
 {{- end }}
 
+{{/* Not empty if the sidecars fence their servers. */}}
+{{- define "qdrant.fences" -}}
+{{- if and .Values.shepherd.enabled .Values.cluster.enabled .Values.fence.enabled }}true{{ end }}
+{{- end }}
+
 {{/* The environment of every shepherd container. */}}
 {{- define "qdrant.shepherd.env" -}}
 - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -120,6 +125,9 @@ StatefulSet is refused.
     - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.seconds" .Values.rollout.permitFor }}s}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}
+    {{- if include "qdrant.fences" . }}
+    - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
+    {{- end }}
     {{- if eq .Values.tls.mode "strict" }}
     - {name: SHEPHERD_CERT_FILE, value: /qdrant/tls/{{ .Values.tls.certKey }}}
     - {name: SHEPHERD_KEY_FILE, value: /qdrant/tls/{{ .Values.tls.keyKey }}}

@@ -64,6 +64,10 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6335, protocol: TCP}
+        {{- if $.Values.shepherd.enabled }}
+        # The probes of the fence.
+        - {port: 6338, protocol: TCP}
+        {{- end }}
     {{- end }}
     {{- if and $.Values.metrics.enabled .metrics }}
     - from:
@@ -87,6 +91,10 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6335, protocol: TCP}
+        {{- if $.Values.shepherd.enabled }}
+        # The probes of the fence.
+        - {port: 6338, protocol: TCP}
+        {{- end }}
     {{- end }}
     {{- if $.Values.shepherd.enabled }}
     {{- include "qdrant.shepherd.apiServerEgress" $ | nindent 4 }}

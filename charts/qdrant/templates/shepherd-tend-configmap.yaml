@@ -1,5 +1,5 @@
 {{- if .Values.shepherd.enabled }}
-# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended), and entries that people
+# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
 # set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
 # `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
 apiVersion: v1

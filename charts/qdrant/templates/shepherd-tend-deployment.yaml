@@ -53,6 +53,8 @@ spec:
             {{- end }}
             - {name: SHEPHERD_READ_NODES, value: {{ .readNodeZones | quote }}}
             {{- end }}
+            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: {{ int .Values.compare.requestsPerMinute | quote }}}
+            - {name: SHEPHERD_REPAIR_TRANSFERS, value: {{ .Values.compare.repairTransfers | quote }}}
             {{- if eq (include "qdrant.quotas.keeper" .) "shepherd" }}
             {{- with include "qdrant.quotas" . }}
             - {name: SHEPHERD_QUOTAS, value: {{ . | quote }}}

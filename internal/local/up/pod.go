@@ -153,6 +153,7 @@ func (p *pod) prepare(ctx context.Context) ([]string, error) {
 	p.env["SHEPHERD_STORAGE"], p.env["SHEPHERD_SHARED"] = p.volume("qdrant-storage"), p.shared()
 	p.env["SHEPHERD_LISTEN"] = loopback(p.ports.watch(p.ordinal()))
 	p.env["SHEPHERD_METRICS_LISTEN"] = loopback(p.ports.watchMetrics(p.ordinal()))
+	delete(p.env, "SHEPHERD_FENCE_AFTER") // loopback cannot be cut, and no start script would end the server
 	if err := free(ctx, p.ports.all(p.ordinal())); err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@
 package act
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ const (
 // Cluster changes a cluster through one of its peers; *clusterapi.Client implements it.
 type Cluster interface {
 	ReplicateShard(ctx context.Context, collection string, shard clusterapi.ShardID, from, to clusterapi.PeerID, method string) error
-	MoveShard(ctx context.Context, collection string, shard clusterapi.ShardID, from, to clusterapi.PeerID, method string) error
+	ReplicaStatus(ctx context.Context, collection string, shard clusterapi.ShardID) (clusterapi.ReplicaStatus, error)
 	AbortTransfer(ctx context.Context, collection string, shard clusterapi.ShardID, from, to clusterapi.PeerID) error
 	DropReplica(ctx context.Context, collection string, shard clusterapi.ShardID, peer clusterapi.PeerID) error
 	RemovePeer(ctx context.Context, peer clusterapi.PeerID) error
@@ -52,7 +53,7 @@ var ErrNotYet = errors.New("not yet")
 type Actor struct {
 	// Cluster returns a client for a member that answers.
 	Cluster func(topology.Member) Cluster
-	// Method is the method of shard transfers; if it is empty, the server decides.
+	// Method is the method of shard transfers; if it is empty, MethodOf chooses.
 	Method string
 	// Look returns a new picture, for changes that must not depend on the picture of the plan.
 	Look func(context.Context) topology.Picture
@@ -113,10 +114,8 @@ func needed(p topology.Picture, id clusterapi.PeerID) string {
 func (a *Actor) send(ctx context.Context, to Cluster, m plan.Move) error {
 	collection, shard := m.Shard.Collection, m.Shard.Shard
 	switch m.Kind {
-	case plan.ReplicateShard:
-		return passing(to.ReplicateShard(ctx, collection, shard, m.From, m.To, a.Method))
-	case plan.MoveShard:
-		return passing(to.MoveShard(ctx, collection, shard, m.From, m.To, a.Method))
+	case plan.ReplicateShard, plan.MoveShard: // the server's move_shard would drop the source before it is compared
+		return passing(to.ReplicateShard(ctx, collection, shard, m.From, m.To, cmp.Or(m.Method, a.Method, clusterapi.StreamRecords)))
 	case plan.DropReplica:
 		return to.DropReplica(ctx, collection, shard, m.From)
 	case plan.RemovePeer:

@@ -61,6 +61,8 @@ func TestBegin(t *testing.T) {
 		assert.Equal(t, map[int]string{0: "Active", 1: "Active", 2: "Active"}, c.States("c", 0))
 		begin(plan.Move{Kind: plan.DropReplica, Shard: zero, From: id(c, 1)})
 		begin(plan.Move{Kind: plan.MoveShard, Shard: zero, From: id(c, 0), To: id(c, 1)})
+		assert.Len(t, c.States("c", 0), 3, "the source stays until it is compared")
+		begin(plan.Move{Kind: plan.DropReplica, Shard: zero, From: id(c, 0)})
 		assert.Equal(t, map[int]string{1: "Active", 2: "Active"}, c.States("c", 0))
 		begin(plan.Move{Kind: plan.RemovePeer, From: id(c, 0)})
 		assert.Len(t, c.Members(), 2)

@@ -66,5 +66,5 @@ func (t *takeFlags) take(ctx context.Context, s *settings, progress *backup.Prog
 		return "", fmt.Errorf("backup %s has failed; run it again when the cause is gone: %w", sum.ID, err)
 	}
 	return fmt.Sprintf("backup %s is complete: %d collections, %d shards, %d points, %s in %s",
-		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second)), nil
+		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second)) + caveat(sum), nil
 }

@@ -81,12 +81,18 @@ func (f *flags) operation() {
 	f.StringVar(&s.pod, "pod", "", "name of the pod that this runs in")
 }
 
-// copying defines the flags of a command that copies shards.
-func (f *flags) copying() {
+// servers defines where the peers are, for a command that needs no Kubernetes.
+func (f *flags) servers() {
 	s, b := f.settings, &f.settings.backup
 	f.access()
 	f.StringVar(&s.domain, "domain", "", "domain of the pods: POD.DOMAIN is the host name of a pod")
 	f.StringSliceVar(&b.urls, "url", nil, "REST address of each peer, instead of --statefulset and --domain")
+}
+
+// copying defines the flags of a command that copies shards.
+func (f *flags) copying() {
+	b := &f.settings.backup
+	f.servers()
 	f.IntVar(&b.parallel, "parallel", 2, "number of shards that are copied at the same time")
 	f.Var((*size)(&b.maxRate), "max-rate", "bytes of snapshots a second, such as 50Mi; 0: unlimited")
 	f.duration(&b.patience, "patience", 10*time.Minute, "how long a failing shard is tried again")
@@ -169,29 +175,39 @@ func (s *settings) job(progress *backup.Progress) (j backup.Job, err error) {
 	if b.parallel < 1 {
 		return j, commandline.Usage("--parallel (%s): %d is less than 1", variable("parallel"), b.parallel)
 	}
-	j = backup.Job{Cluster: backup.Cluster{Patience: b.patience}, Parallel: b.parallel, Progress: progress, Log: s.log}
+	j = backup.Job{Parallel: b.parallel, Progress: progress, Log: s.log}
+	if j.Cluster, err = s.servers(); err != nil {
+		return j, err
+	}
+	j.Catalog, err = s.catalog()
+	return j, err
+}
+
+// servers returns the cluster that the flags name.
+func (s *settings) servers() (backup.Cluster, error) {
+	b := s.backup
+	c := backup.Cluster{Patience: b.patience}
 	peers, err := s.peers("")
 	if err != nil {
-		return j, err
+		return c, err
 	}
 	peers.http.Timeout = 0 // a shard may take hours
 	switch {
 	case len(b.urls) > 0:
 		for _, address := range b.urls {
-			j.Cluster.Seeds = append(j.Cluster.Seeds, clusterapi.NewWithHTTP(address, "", peers.http))
+			c.Seeds = append(c.Seeds, clusterapi.NewWithHTTP(address, "", peers.http))
 		}
 	case s.statefulSet == "" || s.domain == "":
-		return j, commandline.Usage("name the servers with --url, or with --statefulset and --domain")
+		return c, commandline.Usage("name the servers with --url, or with --statefulset and --domain")
 	default:
 		for ordinal := range seeds {
-			j.Cluster.Seeds = append(j.Cluster.Seeds, peers.client(s.names().Pod(ordinal)))
+			c.Seeds = append(c.Seeds, peers.client(s.names().Pod(ordinal)))
 		}
-		j.Cluster.Reach = func(peer clusterapi.Peer) *clusterapi.Client {
+		c.Reach = func(peer clusterapi.Peer) *clusterapi.Client {
 			_, host, _ := strings.Cut(peer.URI, "://")
 			pod, _, _ := strings.Cut(host, ".")
 			return peers.client(pod)
 		}
 	}
-	j.Catalog, err = s.catalog()
-	return j, err
+	return c, nil
 }

@@ -57,10 +57,21 @@ func (l backupList) Text() string {
 			verified = "inconclusive"
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
 		}
+		if b.Caveat() != "" {
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
+		}
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified)
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()
+}
+
+// caveat returns the end of a sentence about a backup that may hold deleted points, or "".
+func caveat(s catalog.Summary) string {
+	if s.Caveat() == "" {
+		return ""
+	}
+	return "; " + s.Caveat()
 }
 
 func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }

@@ -42,7 +42,7 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("shepherd", "Starts, updates, scales and repairs a Qdrant cluster without losing a shard", version)
 	for _, add := range []func(builder) *cobra.Command{
-		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, scaleCommand, replaceCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
+		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, compareCommand, repairCommand, scaleCommand, replaceCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
 		backupCommand, backupsCommand, restoreCommand, verifyCommand, pruneCommand, volumeSnapshotsCommand, certificatesCommand, claimTemplatesCommand, generateKeyCommand, generateCertificateCommand,
 	} {
 		root.AddCommand(add(builder{process, version}))

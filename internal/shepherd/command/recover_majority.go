@@ -33,6 +33,9 @@ func runRecoverMajority(ctx context.Context, s *settings, args []string) error {
 	if err != nil {
 		return err
 	}
+	if seen, err = s.unfence(ctx, seen, args[0]); err != nil {
+		return err
+	}
 	r, err := makeRescue(seen.facts, seen.picture, args[0], s.lostPods)
 	if err != nil {
 		return err

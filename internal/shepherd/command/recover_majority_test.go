@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -12,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
+	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -76,6 +78,32 @@ func TestRecoverMajority(t *testing.T) {
 	assert.Equal(t, "1002,1003", decision.Lost)
 	_, err = w.API.CoreV1().Pods("search").Get(t.Context(), "q-0", metav1.GetOptions{})
 	assert.True(t, apierrors.IsNotFound(err), "the pod is replaced: %v", err)
+}
+
+func TestRecoverMajorityWithAFencedSurvivor(t *testing.T) {
+	t.Parallel()
+	w := loseMajority(t)
+	w.Cluster.Server(0).Stop()
+	// The sidecar renews its report, however slowly the test runs.
+	w.API.PrependReactor("get", "persistentvolumeclaims", func(action k8stesting.Action) (bool, runtime.Object, error) {
+		object, err := w.API.Tracker().Get(action.GetResource(), action.GetNamespace(), action.(k8stesting.GetAction).GetName())
+		if now := time.Now(); err == nil {
+			object.(*corev1.PersistentVolumeClaim).Annotations[kube.AnnotationIsolation] = kube.Isolation{Since: now, Renewed: now, Fenced: now}.String()
+		}
+		return true, object, err
+	})
+	code, _, said := w.Run(t.Context(), "recover-majority", "q-0")
+	assert.Equal(t, 1, code)
+	assert.Contains(t, said, "its server is fenced")
+
+	code, out, said := w.RunAndReact(t.Context(), "is lifted", func() {
+		claim, err := w.API.CoreV1().PersistentVolumeClaims("search").Get(t.Context(), "qdrant-storage-q-0", metav1.GetOptions{})
+		require.NoError(t, err)
+		assert.Contains(t, claim.Annotations, kube.AnnotationUnfencedUntil)
+		require.NoError(t, w.Cluster.Server(0).Start())
+	}, "recover-majority", "q-0", "--lost=q-1,q-2", "--confirm=q")
+	require.Zero(t, code, said)
+	assert.Contains(t, out, "Accepted.")
 }
 
 func TestRecoverMajorityRefuses(t *testing.T) {

@@ -92,7 +92,7 @@ func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backu
 		return "this was a dry run: the restore can begin, and nothing was changed", err
 	}
 	err = job.Restore(ctx, plan)
-	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)), err
+	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)) + caveat(plan.Backup.Summary), err
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.
@@ -129,6 +129,13 @@ func planText(p backup.Plan) string {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", strings.Map(visible, t.Name), strings.Map(visible, t.As), len(t.Shards), t.Done(), t.Replicas(), points, backup.Size(bytes))
 	}
 	_ = table.Flush()
+	for _, t := range p.Collections {
+		for _, s := range t.Shards {
+			if s.Suspect != "" {
+				fmt.Fprintln(&text, strings.Map(visible, fmt.Sprintf("shard %s/%d may hold deleted points: %s", t.Name, s.ID, s.Suspect)))
+			}
+		}
+	}
 	for _, alias := range slices.Sorted(maps.Keys(p.Aliases)) {
 		fmt.Fprintf(&text, "alias %q will point to %q\n", alias, p.Aliases[alias])
 	}

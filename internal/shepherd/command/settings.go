@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
@@ -55,6 +56,8 @@ type settings struct {
 	timeout                 time.Duration
 	secretKeys              []string
 
+	fenceAfter      time.Duration
+	compare         consistency.Settings
 	tls             tlsSettings
 	backup          backupSettings
 	volumeSnapshots volumeSnapshotSettings

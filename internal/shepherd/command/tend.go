@@ -30,7 +30,9 @@ func tendCommand(b builder) *cobra.Command {
 		f.duration(&s.interval, "interval", 3*time.Second, "interval between two observations of the cluster")
 		f.IntVar(&s.confirm, "confirm", 3, "number of consecutive observations that a change needs")
 		f.IntVar(&s.maxConcurrentTransfers, "max-concurrent-transfers", 1, "number of shard transfers in progress at the same time")
-		f.StringVar(&s.transferMethod, "transfer-method", "", "stream_records, snapshot or wal_delta (default: the server decides)")
+		f.StringVar(&s.transferMethod, "transfer-method", "", "stream_records, snapshot or wal_delta (default: snapshot for a large replica that is not optimizing, else stream_records)")
+		f.IntVar(&s.compare.RequestsPerMinute, "compare-requests-per-minute", 0, "budget of the walk that compares the replicas of all shards; 0: no walk")
+		f.BoolVar(&s.compare.Repair, "repair-transfers", true, "repair a replica into which a transfer has brought deleted points back")
 		s.tls.define(f)
 		f.publishing()
 		f.monitoring()
@@ -102,6 +104,7 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 		Ordinals:   s.replicasLimit,
 		Settings:   planning,
 		Method:     s.transferMethod,
+		Compare:    s.compare,
 		DryRun:     s.dryRun,
 		Leading:    func() bool { return ctx.Err() == nil },
 		Copying:    func() bool { return s.backup.monitor.Busy() || s.volumeSnapshots.jobs.Busy() },

@@ -35,7 +35,7 @@ func verifyCommand(b builder) *cobra.Command {
 			if err != nil {
 				return "", err
 			}
-			return fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", verified.ID, verified.Shards, verified.Verification.Seconds), nil
+			return fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", verified.ID, verified.Shards, verified.Verification.Seconds) + caveat(verified.Summary), nil
 		})
 	}
 	return b.command("verify", "Restore a backup into a scratch server, check it, and record the result", commandline.Arguments(0, 0), define, run)

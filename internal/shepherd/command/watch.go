@@ -30,6 +30,7 @@ func watchCommand(b builder) *cobra.Command {
 		f.StringVar(&s.keyFile, "key-file", "", "file with the key of the certificate")
 		f.BoolVar(&s.tlsPeers, "tls-peers", false, "peers use TLS between each other")
 		f.BoolVar(&s.restart, "restart-for-certificates", false, "restart the server if its certificate was renewed")
+		f.duration(&s.fenceAfter, "fence-after", 0, "end the server when the pod has been cut off from its peers for so long; 0: never")
 		f.duration(&s.apiWait, "api-wait", watch.DefaultAPIWait, "how long to wait for an API server that does not answer")
 	}
 	return b.command("watch", "Decide when this pod is ready and when it may stop (sidecar)", commandline.Arguments(0, 0), define, runWatch)
@@ -54,6 +55,9 @@ func runWatch(ctx context.Context, s *settings, _ []string) error {
 		Shared:        s.shared,
 		Storage:       s.storage,
 		Certificates:  s.certificates(),
+		FenceAfter:    s.fenceAfter,
+		Domain:        s.domain,
+		Dial:          s.process.Dial,
 		Listen:        s.listen,
 		MetricsListen: s.metricsListen,
 		MaxWait:       explicit(s.maxWait),

@@ -71,6 +71,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		Ready:    ready(object),
 		Deleting: object.DeletionTimestamp != nil,
 		Starting: starting(object),
+		IP:       object.Status.PodIP,
 		Node:     object.Spec.NodeName,
 		Zone:     object.Labels[corev1.LabelTopologyZone],
 		Created:  object.CreationTimestamp.Time,
@@ -92,6 +93,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		if status.Name == serverContainer {
 			pod.Restarts = int(status.RestartCount)
 			pod.Crashing = crashing(status)
+			pod.Waiting = status.State.Waiting != nil
 		}
 	}
 	return pod
@@ -156,10 +158,12 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 		Survivor:   ParseSurvivor(object.Annotations[AnnotationSurvivor]),
 		Forced:     ParseForcedStop(object.Annotations[AnnotationForcedStop]),
 		HeldStop:   ParseHeldStop(object.Annotations[AnnotationHeldStop]),
+		Isolation:  ParseIsolation(object.Annotations[AnnotationIsolation]),
 
 		Certificates: certs.ParseReport(object.Annotations[AnnotationCertificates]),
 	}
 	claim.Survived = claim.Survivor.Asked != 0 && object.Annotations[AnnotationSurvived] == strconv.FormatInt(claim.Survivor.Asked, 10)
+	claim.UnfencedUntil, _ = time.Parse(time.RFC3339, object.Annotations[AnnotationUnfencedUntil]) // any other text lifts nothing
 	claim.Free, claim.Size = parseSpace(object.Annotations[AnnotationSpace])
 	var err error
 	if claim.Peer, err = peerAnnotation(object, AnnotationPeer); err != nil {

@@ -131,8 +131,11 @@ type Pod struct {
 	// restarted.
 	Restarts int
 	Crashing bool
-	Node     string
-	Zone     string
+	// Waiting: the kubelet has yet to start the server's container.
+	Waiting bool
+	IP      string
+	Node    string
+	Zone    string
 	// ZoneUnknown says why the zone could not be read; Zone is empty then.
 	ZoneUnknown string
 	Created     time.Time
@@ -173,6 +176,9 @@ type Claim struct {
 	// Forced and HeldStop are zero without their annotations.
 	Forced   ForcedStop
 	HeldStop HeldStop
+	// So are these.
+	Isolation     Isolation
+	UnfencedUntil time.Time
 }
 
 // Restored describes the set of volume snapshots that a volume comes from.

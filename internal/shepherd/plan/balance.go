@@ -16,7 +16,7 @@ func (d *draft) balance(most int) {
 		return
 	}
 	for _, s := range d.shards {
-		if !d.fixed(s) && s.frozen == "" {
+		if !d.fixed(s) && s.frozen == "" && !d.goal.Differing[s.name] {
 			d.dropSurplus(s)
 		}
 	}
@@ -45,7 +45,7 @@ func (d *draft) settled() bool {
 		if s.frozen != "" {
 			return false
 		}
-		return len(s.Transfers) > 0 || len(s.Replicas) == 0 || d.lasting(s) < len(s.Replicas) || !s.keyed && len(s.Replicas) < min(s.factor, d.remaining)
+		return s.uncompared || len(s.Transfers) > 0 || len(s.Replicas) == 0 || d.lasting(s) < len(s.Replicas) || !s.keyed && len(s.Replicas) < min(s.factor, d.remaining)
 	})
 }
 

@@ -45,6 +45,10 @@ type shard struct {
 	keyed  bool
 	// frozen says why the shard must not be changed; empty if it may be.
 	frozen string
+	// uncompared is true while a received replica is not known to equal its source.
+	uncompared bool
+	// doubted are the peers of such replicas.
+	doubted []clusterapi.PeerID
 }
 
 // shardKey is a shard key of a collection.
@@ -167,7 +171,8 @@ func (d *draft) wanted(s *shard) int {
 	return count
 }
 
-// source returns the live peer to copy the shard from: of those with an Active replica, the one that sends the least.
+// source returns the live peer to copy the shard from: of those with an Active replica, one that is not in doubt
+// and sends the least.
 func (d *draft) source(s *shard) (clusterapi.PeerID, bool) {
 	var holders []clusterapi.PeerID
 	for _, r := range s.Replicas {
@@ -179,7 +184,7 @@ func (d *draft) source(s *shard) (clusterapi.PeerID, bool) {
 		return 0, false
 	}
 	return slices.MinFunc(holders, func(a, b clusterapi.PeerID) int {
-		return cmp.Or(cmp.Compare(d.loads.sending[a], d.loads.sending[b]), cmp.Compare(a, b))
+		return cmp.Or(compareBool(slices.Contains(s.doubted, a), slices.Contains(s.doubted, b)), cmp.Compare(d.loads.sending[a], d.loads.sending[b]), cmp.Compare(a, b))
 	}), true
 }
 

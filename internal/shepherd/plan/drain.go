@@ -94,7 +94,7 @@ func (d *draft) drain() {
 			switch {
 			case holds && s.frozen != "":
 				d.hinder(s, leaver, Frozen, fmt.Sprintf("shard %s stays on %s: %s", s.name, d.picture.Name(leaver), s.frozen))
-			case holds && d.idle(s):
+			case holds && d.idle(s) && !s.uncompared:
 				d.vacate(s, leaver)
 			}
 		}
@@ -107,7 +107,7 @@ func (d *draft) drain() {
 func (d *draft) vacate(s *shard, leaver clusterapi.PeerID) {
 	wanted := min(d.wanted(s), d.remaining)
 	if lasting := d.lasting(s); lasting > 0 && lasting >= wanted {
-		d.do(s, Move{Kind: DropReplica, From: leaver, Why: WhyDrain})
+		d.dropLeaver(s, leaver)
 		return
 	}
 	from, found := d.source(s)

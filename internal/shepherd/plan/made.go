@@ -25,7 +25,7 @@ func (made Made) Clone() Made {
 // Add adds what a move makes, and forgets what an earlier copy on the same peer replaced: that copy is gone. It reports
 // whether it has changed anything.
 func (made Made) Add(m Move) bool {
-	copies := m.Kind == ReplicateShard || m.Kind == MoveShard || m.Instead != 0
+	copies := m.Kind == ReplicateShard && !m.Overwrites || m.Kind == MoveShard || m.Instead != 0
 	if !copies || m.Instead != 0 && made[m.Shard][m.To] == m.Instead {
 		return false
 	}

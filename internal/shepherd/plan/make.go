@@ -26,6 +26,7 @@ func plan(p topology.Picture, w Goal, balancing int) Plan {
 		return Plan{Blocked: []Block{{Cause: NoQuorum, Reason: why}}}
 	}
 	d := newDraft(p, w)
+	d.finishTransfers()
 	// A pass can enable moves of the next one: a lost replica can be dropped once a leaving peer's only Active
 	// replica has moved.
 	for range passes {
@@ -65,6 +66,7 @@ func Ahead(p topology.Picture, w Goal) (Plan, topology.Picture) {
 			apply(&p, m)
 			w.Made.Add(m)
 		}
+		w.Received = nil
 		whole.Moves = append(whole.Moves, next.Moves...)
 	}
 	return whole, p

@@ -48,6 +48,10 @@ type Goal struct {
 	// those that shepherd made itself, which Made says.
 	DropSurplus bool
 	Made        Made
+	// Received are the replicas whose transfers have yet to be finished. Differing are the shards whose replicas are known
+	// to differ: none of those is dropped as surplus.
+	Received  []Received
+	Differing map[ShardName]bool
 	// Room is the space on the data volumes of peers. Full are peers whose server accepts no more data, by its own
 	// word.
 	Room map[clusterapi.PeerID]Room
@@ -62,8 +66,8 @@ type Goal struct {
 
 // ShardName names a shard across collections.
 type ShardName struct {
-	Collection string
-	Shard      clusterapi.ShardID
+	Collection string             `json:"collection"`
+	Shard      clusterapi.ShardID `json:"id"`
 }
 
 func (n ShardName) String() string { return fmt.Sprintf("%s/%d", n.Collection, n.Shard) }
@@ -74,7 +78,7 @@ type Kind string
 // Values of Kind, with the server's names if it has the operation.
 const (
 	ReplicateShard Kind = "replicate_shard" // copy From's replica to To, and keep it
-	MoveShard      Kind = "move_shard"      // copy From's replica to To, and drop it at From
+	MoveShard      Kind = "move_shard"      // copy From's replica to To; a later plan drops it at From: see Received
 	DropReplica    Kind = "drop_replica"    // drop From's replica
 	RemovePeer     Kind = "remove_peer"     // remove From, which has no replicas, from the cluster
 	// Abandon gives up From's copy after a person has accepted the loss: no peer that answers has an Active copy. To
@@ -96,8 +100,11 @@ type Move struct {
 	// Keyed is true if the shard belongs to a shard key. Someone may drop a key at any time, and a transfer that races
 	// with that stops the consensus of servers up to 1.18.3, so transfers of such shards begin one at a time.
 	Keyed bool
-	// Overwrites is true if an Abandon may also replace copies that their peers could not load.
+	// Overwrites is true if an Abandon may also replace copies that their peers could not load, and if a
+	// ReplicateShard repairs the Active replica of To.
 	Overwrites bool
+	// Method is the method of the transfer. It is chosen when the move begins.
+	Method string
 	// Why is one of Kind.Whys.
 	Why string
 }
@@ -189,6 +196,7 @@ const (
 	// not load its copy, whose files are still there.
 	CopyUnreported Cause = "copy-unreported"
 	CopyUnloaded   Cause = "copy-unloaded"
+	Differs        Cause = "replicas-differ"
 	NoTarget       Cause = "no-target" // no peer is ready to receive the shard
 	NoRoom         Cause = "no-room"   // no peer that is ready to receive the shard has room for it
 )

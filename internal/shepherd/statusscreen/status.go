@@ -123,7 +123,7 @@ func MakeStatus(name, permit string, f tend.Facts, p topology.Picture, o tend.Ou
 		Next:        moves(p, o.Plan.Moves),
 		Notes:       notes(o.Notes),
 	}
-	s.Whole, s.NotWhole = p.Whole()
+	s.Whole, s.NotWhole = f.Whole(p)
 	if ok, _ := p.Quorum(); ok {
 		s.Leader, s.Term = leader(p)
 	}

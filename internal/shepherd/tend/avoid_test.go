@@ -44,15 +44,17 @@ func TestFailedTargets(t *testing.T) {
 func TestATargetThatFailedIsNotChosenAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, "another peer receives the shard", func(t *testing.T) {
-		w := newFixture(t, 4, qdranttest.Options{})
+		w := newFixture(t, 4, qdranttest.Options{TransferSteps: 10})
 		w.cluster.Place("c", 0, 3)
 		w.cluster.FailTransfers(1)
-		w.run(w.options())
+		options := w.options()
+		options.MaxBackoff = time.Second // longer than the drop of the failed copy takes
+		w.run(options)
 		w.scale(3)
 		w.eventually("drained", func() bool { return w.claim(3).Drained != 0 })
 		var bodies []string
 		for _, change := range w.cluster.Changes() {
-			if strings.Contains(change.Body, "move_shard") {
+			if strings.Contains(change.Body, "replicate_shard") {
 				bodies = append(bodies, change.Body)
 			}
 		}

@@ -56,8 +56,8 @@ type report struct {
 	own map[plan.ShardName]clusterapi.ReplicaState
 }
 
-// compare compares the state of a peer with the leader's.
-func compare(leader, peer topology.Member, theirs, own map[string]clusterapi.CollectionState) report {
+// compareStates compares the state of a peer with the leader's.
+func compareStates(leader, peer topology.Member, theirs, own map[string]clusterapi.CollectionState) report {
 	r := report{own: map[plan.ShardName]clusterapi.ReplicaState{}}
 	if peersOf(leader) != peersOf(peer) {
 		r.lacks = append(r.lacks, "the list of peers")
@@ -270,7 +270,7 @@ func (l *loop) readStates(ctx context.Context, p topology.Picture, leader topolo
 		return nil, nil, false
 	}
 	theirs = collectionsOf(state)
-	reports = map[clusterapi.PeerID]report{leader.ID: compare(leader, leader, theirs, theirs)}
+	reports = map[clusterapi.PeerID]report{leader.ID: compareStates(leader, leader, theirs, theirs)}
 	for _, m := range p.Members {
 		if m.ID == leader.ID || !p.Live(m.ID) || !m.Reported {
 			continue
@@ -279,7 +279,7 @@ func (l *loop) readStates(ctx context.Context, p topology.Picture, leader topolo
 		if err != nil || state.PeerID != 0 && state.PeerID != m.ID {
 			return nil, nil, false
 		}
-		reports[m.ID] = compare(leader, m, theirs, collectionsOf(state))
+		reports[m.ID] = compareStates(leader, m, theirs, collectionsOf(state))
 	}
 	return theirs, reports, true
 }

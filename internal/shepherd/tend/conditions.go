@@ -130,7 +130,11 @@ func rests(f Facts, p topology.Picture, w plan.Goal, m plan.Move) (all, keepers 
 	all = []condition{releaseOf(f), wanted}
 	switch m.Kind {
 	case plan.ReplicateShard, plan.MoveShard:
-		all = append(all, condition{kind: conditionActive, peer: m.From, shard: m.Shard}, condition{kind: conditionTarget, peer: m.To})
+		receiver := condition{kind: conditionTarget, peer: m.To}
+		if m.Overwrites { // also on a peer that leaves
+			receiver = condition{kind: conditionActive, peer: m.To, shard: m.Shard}
+		}
+		all = append(all, condition{kind: conditionActive, peer: m.From, shard: m.Shard}, receiver)
 	case plan.Abandon:
 		all = append(all, condition{kind: conditionLive, peer: m.To}, condition{kind: conditionAway, peer: m.From})
 	case plan.RemovePeer:

@@ -107,7 +107,7 @@ type rebalance struct {
 // tellRebalance logs the end of a rebalance: it is finished, or something more urgent interrupted it.
 func (l *loop) tellRebalance(ctx context.Context, p topology.Picture, o Outlook) {
 	r := l.rebalance
-	if r == nil {
+	if r == nil || l.facts.Comparisons.Balancing() {
 		return
 	}
 	for _, f := range l.ongoing {

@@ -20,11 +20,11 @@ import (
 // refusesToMove is a server that never moves shard 0.
 type refusesToMove struct{ Peer }
 
-func (r refusesToMove) MoveShard(ctx context.Context, collection string, shard clusterapi.ShardID, from, to clusterapi.PeerID, method string) error {
+func (r refusesToMove) ReplicateShard(ctx context.Context, collection string, shard clusterapi.ShardID, from, to clusterapi.PeerID, method string) error {
 	if shard == 0 {
 		return &clusterapi.Error{Act: "moving", Status: 400, Message: "no"}
 	}
-	return r.Peer.MoveShard(ctx, collection, shard, from, to, method)
+	return r.Peer.ReplicateShard(ctx, collection, shard, from, to, method)
 }
 
 // TestOneShardThatCannotMoveHoldsUpNoOther: it waits for its next attempt, and does not take the place of the others.

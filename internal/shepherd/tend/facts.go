@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -37,6 +38,8 @@ type Facts struct {
 	NoWish string
 	// Made are copies that shepherd made to replace others that still exist.
 	Made plan.Made
+	// Comparisons are the replicas that have yet to be compared, and those that differ.
+	Comparisons consistency.State
 	// Avoid are the targets to which a transfer failed a short while ago. This process knows them, not Kubernetes.
 	Avoid map[plan.ShardName]map[clusterapi.PeerID]bool
 	// Arrived are the bytes that each peer has received since its free space was measured. This process knows them too.
@@ -95,6 +98,7 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 	f.Scale = ParseScale(state[KeyScale])
 	f.Replacement = ParseReplacement(state[KeyReplace])
 	f.Made = ParseMade(state[KeyMade])
+	f.Comparisons = consistency.Parse(state[consistency.Key])
 	return f, nil
 }
 

@@ -298,10 +298,17 @@ func (w *fixture) options() Options {
 func (w *fixture) peer(pod string) Peer {
 	for _, s := range w.cluster.Servers() {
 		if s.Name() == pod {
-			return clusterapi.NewWithHTTP("http://"+pod, "", s.Client())
+			return withoutPoints{clusterapi.NewWithHTTP("http://"+pod, "", s.Client())}
 		}
 	}
 	return nobody{}
+}
+
+// withoutPoints is a simulated server, whose replicas have sizes and no points.
+type withoutPoints struct{ Peer }
+
+func (withoutPoints) ScrollReplica(context.Context, string, clusterapi.ShardID, clusterapi.ScrollRequest) (clusterapi.Page, error) {
+	return clusterapi.Page{}, nil
 }
 
 // nobody is the server of a pod that there is not.

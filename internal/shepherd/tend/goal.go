@@ -18,6 +18,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 		Leaving: map[clusterapi.PeerID]bool{}, Running: map[clusterapi.PeerID]bool{}, Lost: map[clusterapi.PeerID]bool{}, Targets: map[clusterapi.PeerID]bool{},
 		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, Made: f.Made,
 		Avoid: f.Avoid, Room: room(f, p), Full: map[clusterapi.PeerID]bool{}, Relieve: f.Relieve, Filled: f.Filled,
+		Received: f.Comparisons.Received(), Differing: f.Comparisons.Differing(),
 	}
 	for _, m := range p.Members {
 		w.Full[m.ID] = m.Quota.Full() != ""
@@ -70,6 +71,8 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	notes = append(notes, majorityLost(f, p)...)
 	notes = append(notes, heldStops(f, p.At)...)
 	notes = append(notes, forced(f)...)
+	notes = append(notes, comparisonNotes(f, p)...)
+	notes = append(notes, fenceNotes(f, p.At)...)
 	notes = append(notes, strangers(f, p)...)
 	notes = append(notes, mismatches(f, p)...)
 	notes = append(notes, unread(f)...)

@@ -62,7 +62,7 @@ func Guarding(f Facts, p topology.Picture, s Settings) Guard {
 		g.Reason = fmt.Sprintf("the peer of pod %s is being replaced", f.Replacement.Pod)
 		return g
 	}
-	whole, reasons := p.Whole()
+	whole, reasons := f.Whole(p)
 	g.Whole = whole
 	g.Drainable = drainable(f, p, s, whole)
 	switch {

@@ -80,7 +80,7 @@ func (f Facts) nodeLost(ordinal int, now time.Time, s Settings) bool {
 func lostNode(f Facts, p topology.Picture, s Settings) step {
 	ordinal := f.Stranded.Ordinal
 	members := membersAt(p, ordinal)
-	if !s.DeleteClaims || s.LostNodeAfter == 0 || f.nodeAway(ordinal).IsZero() || len(members) != 1 || members[0].Answers {
+	if !s.DeleteClaims || s.LostNodeAfter == 0 || f.nodeAway(ordinal).IsZero() || len(members) != 1 || members[0].Answers || f.Fenced(ordinal, p.At) {
 		return step{}
 	}
 	m := members[0]

@@ -55,6 +55,9 @@ func formatMade(made plan.Made) string {
 
 // rememberMade writes down what a move makes, before it begins.
 func (l *loop) rememberMade(ctx context.Context, m plan.Move) error {
+	if m.Kind == plan.MoveShard { // both copies exist until they are compared
+		m.Instead = m.From
+	}
 	if m.Instead == 0 && !l.facts.Made.Clone().Add(m) {
 		return nil
 	}

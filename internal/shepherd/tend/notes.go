@@ -51,6 +51,11 @@ const (
 	Replacing       = "Replacing"
 	ReplaceBlocked  = "ReplaceBlocked"
 	LostNode        = "LostNode"
+	ReplicasDiffer  = "ReplicasDiffer"
+	PointsReturned  = "PointsReturned"
+	ComparisonFails = "ComparisonFails"
+	PeerFenced      = "PeerFenced"
+	FenceLifted     = "FenceLifted"
 	GrowthBlocked   = "GrowthBlocked"
 )
 

@@ -62,8 +62,7 @@ func (f *ongoingMove) look(p topology.Picture) (result outcome, moved topology.R
 		return movePending, moved
 	}
 	target, there := shard.On(f.move.To)
-	_, left := shard.On(f.move.From)
-	if there && target.State == clusterapi.Active && (f.move.Kind != plan.MoveShard || !left) {
+	if there && target.State == clusterapi.Active {
 		return moveDone, target
 	}
 	if f.gone.IsZero() {

@@ -43,7 +43,7 @@ func TestOngoingMove(t *testing.T) {
 		{"the copy is there", copyOf, true, 0, on(states{101: "Active", 103: "Active"}), moveDone},
 		{"the copy is there and has not been seen on its way", copyOf, false, 0, on(states{101: "Active", 103: "Active"}), moveDone},
 		{"moved", moved, true, 0, on(states{103: "Active"}), moveDone},
-		{"the source has not been dropped yet", moved, true, time.Second, on(states{101: "Active", 103: "Active"}), movePending},
+		{"the drop of the source is a move of its own", moved, true, time.Second, on(states{101: "Active", 103: "Active"}), moveDone},
 		{"the transfer is gone and the copy is not Active: wait a moment", copyOf, true, goneFor - 1, on(states{101: "Active", 103: "Dead"}), movePending},
 		{"and then it has failed", copyOf, true, goneFor, on(states{101: "Active", 103: "Dead"}), moveFailed},
 		{"nothing has come of it", moved, true, goneFor, on(states{101: "Active"}), moveFailed},

@@ -13,7 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -60,6 +62,7 @@ type Recorder interface {
 type Peer interface {
 	topology.Reader
 	act.Cluster
+	compare.Reader
 }
 
 // Settings are the values that decisions depend on.
@@ -95,8 +98,9 @@ type Options struct {
 	// Ordinals is the number of ordinals whose claims are read, from 0 (16).
 	Ordinals int
 	Settings Settings
-	// Method is the method of shard transfers; if it is empty, the server decides.
-	Method string
+	// Method is the method of shard transfers; if it is empty, act.Actor.MethodOf chooses.
+	Method  string
+	Compare consistency.Settings
 	// DryRun logs plans and changes nothing in Qdrant or Kubernetes, except the ConfigMap of the guard: the guard
 	// depends on it, so it must stay current.
 	DryRun bool

@@ -252,6 +252,9 @@ func (r Replacement) drain(f Facts, p topology.Picture, retired bool) step {
 
 // giveUp drops the replicas of a peer that does not answer, if it is certain that it does not run and that no shard needs it.
 func (r Replacement) giveUp(f Facts, p topology.Picture, s Settings, m topology.Member, retired bool) step {
+	if !retired && f.Fenced(r.Ordinal, p.At) {
+		return r.blocked("it is fenced, and starts again when its pod reaches its peers")
+	}
 	if !retired && !f.stopped(r.Ordinal, p.At) && !f.nodeLost(r.Ordinal, p.At, s) {
 		return r.blocked("it does not answer, and it may still run: if its node will not come back, delete the Node or taint it with node.kubernetes.io/out-of-service")
 	}

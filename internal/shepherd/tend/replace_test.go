@@ -285,6 +285,18 @@ func TestLostNode(t *testing.T) {
 		require.NoError(t, w.request(2))
 		w.succeed(2)
 	})
+	inBubble(t, "a fenced peer is not replaced while its sidecar reports", func(t *testing.T) {
+		w := newReplacing(t, 3, 2)
+		w.loseNode(0)
+		for range 15 {
+			claim, now := w.claim(0), time.Now()
+			claim.Isolation = kube.Isolation{Since: now, Renewed: now, Fenced: now}
+			w.edit(func() { w.claims[0] = claim })
+			<-time.After(time.Second)
+		}
+		assert.Empty(t, w.kept(KeyReplace))
+		w.eventually("a replacement begins without the reports", func() bool { return w.kept(KeyReplace) != "" })
+	})
 	inBubble(t, "a deleted node counts from then, and a new pod without a node does not matter", func(t *testing.T) {
 		w := newReplacing(t, 3, 2)
 		w.cluster.Server(0).Stop()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -32,6 +33,7 @@ func Run(ctx context.Context, options Options) error {
 		writing.Go(func() { l.outbox.write(ctx) })
 	}
 	defer l.o.Pulse.stop()
+	defer l.comparer.Wait()
 	for {
 		wait := l.tick(ctx)
 		select {
@@ -50,6 +52,9 @@ type loop struct {
 	actor    *act.Actor
 	observer *topology.Observer
 	outbox   *outbox
+	comparer *consistency.Comparer
+	// comparisons is nil until the ConfigMap has been read.
+	comparisons *consistency.State
 
 	conditions    conditions
 	notes, allows act.Confirm[string]
@@ -89,6 +94,9 @@ func newLoop(options Options) (*loop, error) {
 		retries: newBackoff[string](o.Backoff, o.MaxBackoff), again: newBackoff[string](o.Backoff, o.MaxBackoff),
 		recoveries: newBackoff[string](recoverFirst, recoverMost), targets: newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff), volumes: volumes{}, fullness: fullness{},
 	}
+	if l.comparer, err = consistency.New(o.Compare, o.Log, o.Registerer); err != nil {
+		return nil, fmt.Errorf("registering metrics: %w", err)
+	}
 	l.outbox = &outbox{events: o.Events, waiting: make(chan event, eventsWaiting), lost: m.eventsLost, log: o.Log}
 	l.actor = &act.Actor{
 		Method: o.Method, Allowed: l.allowed,
@@ -113,6 +121,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	}
 	l.retries.worked(targetKubernetes)
 	l.once.over(ctx, targetKubernetes, "Kubernetes answers again")
+	began := time.Now()
 	p, views := l.observer.Observe(ctx, Targets(facts, l.o.Pod, l.o.Peer))
 	if ctx.Err() != nil {
 		return 0
@@ -135,6 +144,8 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 		l.retries.worked(targetQdrant)
 	}
 	l.recordSilent(ctx, p)
+	l.compareReplicas(ctx, p, began)
+	facts = l.facts
 	o := Next(facts, p, l.o.Settings)
 	lasting := l.findBehind(ctx, p)
 	o.Notes = append(o.Notes, behindNotes(lasting)...)
@@ -188,7 +199,7 @@ func (l *loop) held(ctx context.Context, p topology.Picture, o Outlook) {
 
 // work carries out the confirmed part of the outlook.
 func (l *loop) work(ctx context.Context, p topology.Picture, o Outlook) time.Duration {
-	moving := slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Why == plan.WhyBalance })
+	moving := l.facts.Comparisons.Balancing() || slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Why == plan.WhyBalance })
 	l.conditions.see(l.facts, p, o, l.drains, moving)
 	moves := l.conditions.moves(l.facts, p, o)
 	// Moves that depend on an earlier move are planned again after that one.
@@ -209,7 +220,9 @@ func (l *loop) work(ctx context.Context, p topology.Picture, o Outlook) time.Dur
 // each shard, and no removal of a peer that a move involves.
 func (l *loop) begin(ctx context.Context, p topology.Picture, moves []plan.Move) {
 	ready := slices.DeleteFunc(act.Possible(p, moves), func(m plan.Move) bool { return l.retries.waits(subject(m), p.At) })
-	for _, m := range act.Schedule(ready, running(p, l.ongoing, l.quiet(p.At)), act.LimitsFor(l.o.Settings.Limit, p.Size())) {
+	// The server tries again and again to recover the receiver of a failed move. That must not keep it from being dropped.
+	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.facts.Comparisons.Failed)
+	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.o.Settings.Limit, p.Size())) {
 		if !l.start(ctx, p, m) {
 			return
 		}
@@ -219,13 +232,18 @@ func (l *loop) begin(ctx context.Context, p topology.Picture, moves []plan.Move)
 // start begins one move and reports whether others may start too.
 func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool {
 	now := time.Now()
-	if err := l.rememberMade(ctx, m); err != nil {
+	m.Method = l.actor.MethodOf(ctx, p, m)
+	comparisons, err := l.rememberTransfer(ctx, p, m)
+	if err == nil {
+		err = l.rememberMade(ctx, m)
+	}
+	if err != nil {
 		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, fmt.Sprintf("not started: %s: %s", m, err))
 		return false
 	}
 	// The audit logs of the peers have the id too.
 	request := fmt.Sprintf("shepherd-tend-%s-%s", m.Kind, strings.ToLower(rand.Text()[:10]))
-	err := l.actor.Begin(clusterapi.WithRequestID(ctx, request), p, m)
+	err = l.actor.Begin(clusterapi.WithRequestID(ctx, request), p, m)
 	answer, answered := errors.AsType[*clusterapi.Error](err)
 	switch {
 	case ctx.Err() != nil:
@@ -249,6 +267,7 @@ func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool 
 		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, err.Error())
 	}
 	delete(l.once.said, "halt")
+	l.comparisons = comparisons
 	f := &ongoingMove{move: m, began: now, seen: err == nil, unsure: err != nil && !errors.Is(err, act.ErrLeftBehind)}
 	l.ongoing = append(l.ongoing, f)
 	if f.unsure {
@@ -260,7 +279,7 @@ func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool 
 		l.metrics.rebalances.WithLabelValues(started).Inc()
 		l.record(ctx, slog.LevelInfo, "RebalanceStarted", "spreading replicas over the peers")
 	}
-	l.o.Log.InfoContext(ctx, "started: "+m.String(), "why", m.Why, "bytes", m.Bytes, "request", request)
+	l.o.Log.InfoContext(ctx, "started: "+m.String(), "why", m.Why, "bytes", m.Bytes, "method", m.Method, "request", request)
 	return true
 }
 
@@ -315,6 +334,9 @@ func (l *loop) failed(ctx context.Context, m plan.Move, why string) {
 func (l *loop) settle(ctx context.Context, p topology.Picture) {
 	l.ongoing = slices.DeleteFunc(l.ongoing, func(f *ongoingMove) bool {
 		result, moved := f.look(p)
+		if l.facts.Comparisons.Failed(f.move) {
+			result = moveFailed
+		}
 		if f.unsure && (f.seen || result == moveDone) {
 			f.unsure = false
 			l.metrics.move(f.move, started)
@@ -324,7 +346,9 @@ func (l *loop) settle(ctx context.Context, p topology.Picture) {
 		case movePending:
 			return false
 		case moveDone:
-			l.retries.worked(subject(f.move))
+			if f.move.Kind != plan.DropReplica { // one follows each failed move
+				l.retries.worked(subject(f.move))
+			}
 			l.targets.ended(f.move, true, time.Now())
 			delete(l.once.said, "begin/"+subject(f.move))
 			l.metrics.move(f.move, finished)
@@ -333,7 +357,7 @@ func (l *loop) settle(ctx context.Context, p topology.Picture) {
 			if moved.Bytes >= largeShard && seconds > 0 {
 				l.speed = (3*cmp.Or(l.speed, AssumedSpeed) + float64(moved.Bytes)/seconds) / 4
 			}
-			if l.rebalance != nil && f.move.Why == plan.WhyBalance {
+			if l.rebalance != nil && f.move.Why == plan.WhyBalance && f.move.Kind == plan.MoveShard {
 				l.rebalance.moves++
 				l.rebalance.bytes += max(moved.Bytes, 0)
 			}
@@ -482,11 +506,14 @@ func taskReason(task Task) string {
 	}
 }
 
-// pace returns how long to wait for the next observation: Fast while a move is in progress, at most a second while a
-// change awaits confirmation and all peers answer.
+// pace returns how long to wait for the next observation: Fast while a move is in progress, at most half a second
+// while the server recovers a replica, and a second while a change awaits confirmation and all peers answer.
 func (l *loop) pace(p topology.Picture, pending bool) time.Duration {
-	if len(l.ongoing) > 0 {
+	if len(l.ongoing) > 0 || l.comparer.Urgent() {
 		return l.o.Fast
+	}
+	if l.facts.Comparisons.Recovering(p) {
+		return l.o.hasty() / 2
 	}
 	if !pending {
 		return l.o.Interval

@@ -51,8 +51,8 @@ func TestDrain(t *testing.T) {
 		require.NotEmpty(t, w.cluster.Changes())
 		for _, change := range w.cluster.Changes() {
 			assert.NotContains(t, change.Path, "force")
-			assert.NotContains(t, change.Body, "drop_replica", "each replica was moved, none dropped")
-			assert.Regexp(t, "^shepherd-tend-(move_shard|remove_peer)-[a-z0-9]{10}$", change.ID)
+			assert.NotContains(t, change.Body, "move_shard", "the server would drop the source before it is compared")
+			assert.Regexp(t, "^shepherd-tend-(move_shard|drop_replica|remove_peer)-[a-z0-9]{10}$", change.ID)
 			assert.Contains(t, w.logged(), "request="+change.ID, "a change in the audit log can be found in the log of tend")
 		}
 		w.eventually("it is told", func() bool { return w.told("DrainFinished: drained peer 1005 (q-4) of 4 replicas in") })

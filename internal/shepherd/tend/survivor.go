@@ -71,7 +71,7 @@ func settledSurvivor(f Facts, p topology.Picture) []Task {
 			continue
 		}
 		list = append(list, Task{
-			Annotate: map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil}, Ordinal: claim.Ordinal,
+			Annotate: map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, Ordinal: claim.Ordinal,
 			Text: fmt.Sprintf("marking claim %s as that of an ordinary peer: %s", claim.Name, why),
 		})
 	}

@@ -106,7 +106,7 @@ func TestTheDecisionIsForgotten(t *testing.T) {
 	s.hold("c", 101)
 	tasks := settledSurvivor(s.f, s.seen())
 	assert.Len(t, tasks, 1)
-	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil}, tasks[0].Annotate)
+	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, tasks[0].Annotate)
 	assert.Zero(t, tasks[0].Ordinal)
 }
 
@@ -119,7 +119,7 @@ func TestADecisionThatIsObsolete(t *testing.T) {
 	s.silence(2)
 	list := tasks(s.f, s.seen(), Settings{})
 	assert.Len(t, list, 1)
-	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil}, list[0].Annotate)
+	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, list[0].Annotate)
 	s.silence(1)
 	assert.Empty(t, tasks(s.f, s.seen(), Settings{}))
 }

@@ -27,6 +27,10 @@ func (w *watcher) look(ctx context.Context) {
 	// A picture from before /readyz said yes may show replicas as Active that have not caught up.
 	readyz = readyz && !picture.At.Before(w.readySince)
 	next, readiness := progress.Observe(self, picture, readyz)
+	fenced, why := w.fence.Fenced()
+	if w.metrics.setFenced(fenced); fenced {
+		next.Closed, readiness = false, fencedFor(why)
+	}
 	if ctx.Err() != nil {
 		return // the look was canceled, so a missing answer says nothing about the server
 	}
@@ -112,6 +116,7 @@ func (w *watcher) lookAtSelf(ctx context.Context, before Self) (self Self, ready
 	if err != nil {
 		return before.missed(err), false
 	}
+	w.fence.SetPeers(cluster.Peers)
 	w.metrics.observed.SetToCurrentTime()
 	self = Self{Peer: cluster.PeerID, Answers: true, Single: !cluster.Enabled, Peers: len(cluster.Peers)}
 	// The server updates its readiness only when it is asked for it.

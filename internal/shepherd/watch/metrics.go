@@ -10,6 +10,7 @@ import (
 type metrics struct {
 	registry  *prometheus.Registry
 	ready     prometheus.Gauge
+	fenced    prometheus.Gauge
 	readyWait prometheus.Gauge
 	stopWait  prometheus.Gauge
 	waiting   *prometheus.GaugeVec
@@ -25,6 +26,9 @@ func newMetrics() *metrics {
 		registry: prometheus.NewRegistry(),
 		ready: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "shepherd_pod_ready", Help: "1 if the pod is ready.",
+		}),
+		fenced: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "shepherd_pod_fenced", Help: "1 while the server is fenced, because its pod is cut off from its peers.",
 		}),
 		readyWait: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "shepherd_ready_wait_seconds", Help: "How long the pod has not been ready; 0 if it is ready.",
@@ -51,7 +55,7 @@ func newMetrics() *metrics {
 			Name: "shepherd_certificate_outdated", Help: "1 if a port of the server uses another certificate than the pod has in its files.",
 		}, []string{"port"}),
 	}
-	m.registry.MustRegister(m.ready, m.readyWait, m.stopWait, m.waiting, m.released, m.errors, m.observed, m.expiry, m.outdated)
+	m.registry.MustRegister(m.ready, m.fenced, m.readyWait, m.stopWait, m.waiting, m.released, m.errors, m.observed, m.expiry, m.outdated)
 	// An alert sees the first increase of a series only if the series exists from the beginning.
 	for _, target := range []string{"qdrant", "kubernetes", "certificates"} {
 		m.errors.WithLabelValues(target)
@@ -70,6 +74,14 @@ func (m *metrics) setReady(ready bool, wait time.Duration) {
 	}
 	m.ready.Set(0)
 	m.readyWait.Set(wait.Seconds())
+}
+
+func (m *metrics) setFenced(fenced bool) {
+	if fenced {
+		m.fenced.Set(1)
+		return
+	}
+	m.fenced.Set(0)
 }
 
 func (m *metrics) setHeld(held time.Duration, reason Reason) {

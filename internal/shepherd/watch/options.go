@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
@@ -51,6 +52,10 @@ type Options struct {
 	// Space returns how many bytes are free on a volume, and how many it has. nil means start.Space.
 	Space        func(directory string) (free, size uint64, err error)
 	Certificates Certificates
+	// FenceAfter, Domain and Dial are those of fence.Options.
+	FenceAfter time.Duration
+	Domain     string
+	Dial       fence.Dialer
 	// Listen is the address for probes and hooks, MetricsListen the address for metrics.
 	Listen        string
 	MetricsListen string

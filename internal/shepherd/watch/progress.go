@@ -55,6 +55,8 @@ type Readiness struct {
 	Why   string
 }
 
+func fencedFor(why string) Readiness { return Readiness{Why: "the server is fenced: " + why} }
+
 // Observe evaluates one look: the answer of the own server, the picture of all peers, and whether /readyz succeeded.
 // It returns the new progress and does not change g.
 //

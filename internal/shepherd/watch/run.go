@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -20,6 +21,7 @@ type watcher struct {
 	ordinal  int
 	metrics  *metrics
 	observer *topology.Observer
+	fence    *fence.Fence
 
 	// holding is a lock for the next field: the stop of the server, or nil.
 	holding chan struct{}
@@ -63,6 +65,11 @@ func Run(ctx context.Context, options Options) error {
 	if err != nil {
 		return err
 	}
+	var fencing sync.WaitGroup
+	defer fencing.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	fencing.Go(func() { w.fence.Run(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
 	defer ticker.Stop()
 	for {
@@ -126,6 +133,9 @@ func newWatcher(options Options) (*watcher, error) {
 	if w.ordinal < 0 {
 		return nil, fmt.Errorf("reading the ordinal of pod %s: the pod does not belong to StatefulSet %s", o.Pod, o.Names.StatefulSet)
 	}
+	w.fence = fence.New(fence.Options{
+		After: o.FenceAfter, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial, Kubernetes: o.Kubernetes, Shared: o.Shared, Log: o.Log,
+	})
 	if o.Certificates.Chain != "" {
 		if _, err := o.Certificates.trusted(o.Shared); err != nil {
 			return nil, err

@@ -40,6 +40,10 @@ func (w *watcher) handler() http.Handler {
 	mux.HandleFunc("GET /ready", func(response http.ResponseWriter, _ *http.Request) {
 		seen, _ := w.seen()
 		status := http.StatusServiceUnavailable
+		// The loop may be waiting for the peers that are cut off.
+		if fenced, why := w.fence.Fenced(); fenced {
+			seen.readiness = fencedFor(why)
+		}
 		if seen.readiness.Ready {
 			status = http.StatusOK
 		}

@@ -174,14 +174,11 @@ func (c *Cluster) CutOff(ctx context.Context, node string) (restore func(), err 
 		}
 	}
 	rules := func(ctx context.Context, verb string) error {
-		for _, chain := range []string{"INPUT", "OUTPUT", "FORWARD"} {
-			for _, other := range others {
-				for _, direction := range []string{"--source", "--destination"} {
-					if _, err := c.docker(ctx, "exec", node, "iptables", "--wait", verb, chain, direction, other, "--jump", "DROP"); err != nil {
-						return fmt.Errorf("cutting off node %s: %w", node, err)
-					}
-				}
-			}
+		// One command, so that the cut is not a partial one for seconds.
+		script := fmt.Sprintf(`for chain in FORWARD INPUT OUTPUT; do for direction in --source --destination; do
+iptables --wait %s $chain $direction %s --jump DROP; done; done`, verb, strings.Join(others, ","))
+		if _, err := c.docker(ctx, "exec", node, "sh", "-ec", script); err != nil {
+			return fmt.Errorf("cutting off node %s: %w", node, err)
 		}
 		return nil
 	}

@@ -340,6 +340,14 @@ var alertCases = map[string]struct {
 				tend("shepherd_transfer_age_seconds", `, collection="docs", shard="5", from="1", to="2"`, "_x45 0+60x45"),
 		},
 	},
+	"ShepherdReplicasDiffer": {
+		fires:  []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x69")},
+		silent: []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x2 stale")},
+	},
+	"ShepherdPeerFenced": {
+		fires:  []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "_x20 1200+60x69")},
+		silent: []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "-4000x90")},
+	},
 	"ShepherdStopForced": {
 		fires: []string{tend("shepherd_last_forced_stop_timestamp_seconds", `, pod="q-qdrant-1", reason="max_wait"`, "_x20 1200x69")},
 		silent: []string{

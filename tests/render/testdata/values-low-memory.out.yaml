@@ -259,15 +259,40 @@ data:
       if [ -n "$server" ] && [ -z "$finisher" ]; then finish & finisher=$!; fi
     }
     trap stop TERM
-    ./qdrant "${arguments[@]}" "$@" &
-    server=$!
-    # Handle a stop that arrived before the server was started.
-    [ "$stopping" = no ] || stop
-    # A signal also ends `wait`. The exit code is that of the server only after the server has exited.
+    # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
+    # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
+    fenced() { [ -e /qdrant/shepherd/fenced ]; }
+    enforce() {
+      until fenced; do
+        kill -0 "$server" || return 0
+        sleep 0.5
+      done
+      # The fence may be over before a large process has ended.
+      : > /qdrant/init/killed || true
+      kill -KILL "$server"
+    }
     while :; do
-      code=0
-      wait "$server" || code=$?
-      kill -0 "$server" 2>/dev/null || break
+      if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
+      while fenced; do
+        [ "$stopping" = no ] || exit 0
+        sleep 0.5
+      done
+      ./qdrant "${arguments[@]}" "$@" &
+      server=$!
+      enforce >/dev/null 2>&1 &
+      # Handle a stop that arrived before the server was started.
+      [ "$stopping" = no ] || stop
+      # A signal also ends `wait`. The exit code is that of the server only after the server has exited.
+      while :; do
+        code=0
+        wait "$server" || code=$?
+        kill -0 "$server" 2>/dev/null || break
+      done
+      if [ "$stopping" = yes ] || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      server=''
+      # For the liveness probe. The server creates the file again when it has loaded its collections.
+      rm -f "${QDRANT_INIT_FILE_PATH:-}"
+      mapfile -t arguments < /qdrant/shepherd/arguments
     done
     [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
     # 143 is the signal to this script, and the next `wait` returns the code of the server. bash can lose that code if a signal

@@ -266,15 +266,40 @@ data:
       if [ -n "$server" ] && [ -z "$finisher" ]; then finish & finisher=$!; fi
     }
     trap stop TERM
-    ./qdrant "${arguments[@]}" "$@" &
-    server=$!
-    # Handle a stop that arrived before the server was started.
-    [ "$stopping" = no ] || stop
-    # A signal also ends `wait`. The exit code is that of the server only after the server has exited.
+    # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
+    # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
+    fenced() { [ -e /qdrant/shepherd/fenced ]; }
+    enforce() {
+      until fenced; do
+        kill -0 "$server" || return 0
+        sleep 0.5
+      done
+      # The fence may be over before a large process has ended.
+      : > /qdrant/init/killed || true
+      kill -KILL "$server"
+    }
     while :; do
-      code=0
-      wait "$server" || code=$?
-      kill -0 "$server" 2>/dev/null || break
+      if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
+      while fenced; do
+        [ "$stopping" = no ] || exit 0
+        sleep 0.5
+      done
+      ./qdrant "${arguments[@]}" "$@" &
+      server=$!
+      enforce >/dev/null 2>&1 &
+      # Handle a stop that arrived before the server was started.
+      [ "$stopping" = no ] || stop
+      # A signal also ends `wait`. The exit code is that of the server only after the server has exited.
+      while :; do
+        code=0
+        wait "$server" || code=$?
+        kill -0 "$server" 2>/dev/null || break
+      done
+      if [ "$stopping" = yes ] || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      server=''
+      # For the liveness probe. The server creates the file again when it has loaded its collections.
+      rm -f "${QDRANT_INIT_FILE_PATH:-}"
+      mapfile -t arguments < /qdrant/shepherd/arguments
     done
     [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
     # 143 is the signal to this script, and the next `wait` returns the code of the server. bash can lose that code if a signal
@@ -1128,6 +1153,8 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6335, protocol: TCP}
+        # The probes of the fence.
+        - {port: 6338, protocol: TCP}
     - from:
         - namespaceSelector:
             matchLabels:
@@ -1148,6 +1175,8 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6335, protocol: TCP}
+        # The probes of the fence.
+        - {port: 6338, protocol: TCP}
     - ports:
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -1846,9 +1875,35 @@ spec:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNeedsAttention.md
           summary: Shepherd needs a decision ({{ $labels.reason }})
         expr: max by (namespace, job, reason) (shepherd_blocked{namespace="qdrant-test",
-          job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull"})
-          > 0
+          job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull",
+          reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
+        labels:
+          severity: warning
+      - alert: ShepherdReplicasDiffer
+        annotations:
+          description: Active replicas differ in at least {{ $value }} points, so the
+            result of a read depends on the peer that answers.
+          runbook: /shepherd compare shows how they differ, and /shepherd repair overwrites
+            them with the replica that you name.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasDiffer.md
+          summary: Replicas of collection {{ $labels.collection }} differ
+        expr: sum by (namespace, job, collection) (shepherd_differing_points{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 10m
+        labels:
+          severity: critical
+      - alert: ShepherdPeerFenced
+        annotations:
+          description: Its server is fenced, or was within the last 15 minutes. It starts
+            again when the pod reaches its peers.
+          runbook: /shepherd status shows whether the fence lasts. Check the network between
+            the nodes, and the network policies.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPeerFenced.md
+          summary: '{{ $labels.pod }} was cut off from its peers'
+        expr: time() - max by (namespace, job, pod) (shepherd_last_fenced_timestamp_seconds{namespace="qdrant-test",
+          job="q-shepherd"}) < 900
+        for: 1m
         labels:
           severity: warning
       - alert: ShepherdPeersWithoutPod
@@ -2484,7 +2539,7 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 ---
 # templates/shepherd-tend-configmap.yaml
-# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended), and entries that people
+# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
 # set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
 # `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
 apiVersion: v1
@@ -2573,6 +2628,8 @@ spec:
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
+            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "60"}
+            - {name: SHEPHERD_REPAIR_TRANSFERS, value: "true"}
             - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":90}"}
             - {name: SHEPHERD_GROW, value: "true"}
             - {name: SHEPHERD_RESIZE_RESTART_AFTER, value: 300s}
@@ -3361,7 +3418,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2bccf29e3483c5261511071f9849db3286edcfc8b8246fdcb51704dd5b468a97
+        checksum/config: d761c0674943fecbcf8fb8f65e997620149819b7eb7746ebe6b025d2e6809746
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3459,6 +3516,7 @@ spec:
             - {name: SHEPHERD_PERMIT_FOR, value: 300s}
             - {name: SHEPHERD_GRACE_PERIOD, value: "5400s"}
             - {name: SHEPHERD_PRESTOP, value: "10s"}
+            - {name: SHEPHERD_FENCE_AFTER, value: 5s}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
             - {name: shepherd, containerPort: 6338, protocol: TCP}
@@ -3539,13 +3597,21 @@ spec:
             timeoutSeconds: 3
             failureThreshold: 7
           livenessProbe:
-            httpGet:
-              path: /livez
-              port: http
-              scheme: HTTP
+            # It passes while the server is fenced, or loads its collections after that. Otherwise the server must react: with
+            # TLS, by closing the connection.
+            exec:
+              command:
+                - /bin/bash
+                - -c
+                - |
+                  [ -e "$QDRANT_INIT_FILE_PATH" ] || exit 0
+                  exec 3<>/dev/tcp/localhost/6333 || exit 1
+                  trap '' PIPE
+                  printf 'GET /livez HTTP/1.0\r\n\r\n' >&3
+                  read -r _ <&3 || true
+            failureThreshold: 6
             periodSeconds: 10
             timeoutSeconds: 5
-            failureThreshold: 6
           lifecycle:
             preStop:
               # Shepherd responds when the pod can stop. The kubelet waits until then, at most for the grace period.

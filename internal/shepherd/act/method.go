@@ -1,0 +1,37 @@
+package act
+
+import (
+	"context"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// snapshotFrom is the size from which on it pays to spare the receiver the index build. BenchmarkTransfer measures both
+// methods.
+const snapshotFrom = 64 << 20
+
+// MethodOf returns the method for the transfer of a move, or "" if it has none.
+//
+// A snapshot carries the index along, but lacks the deletes that have hit a segment under optimization. Streamed records
+// are right. Onto an existing replica, the server writes only those that differ, and deletes the others.
+func (a *Actor) MethodOf(ctx context.Context, p topology.Picture, m plan.Move) string {
+	switch {
+	case !transfers(m.Kind):
+		return ""
+	case a.Method != "" && !m.Overwrites:
+		return a.Method
+	case m.Overwrites || m.Bytes < snapshotFrom:
+		return clusterapi.StreamRecords
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	source, _ := p.Member(m.From)
+	status, err := a.Cluster(source).ReplicaStatus(ctx, m.Shard.Collection, m.Shard.Shard)
+	// Queued writes may start an optimizer.
+	if err != nil || status.Optimizing() || status.Queue.Applied == nil || status.Queue.Length > 0 {
+		return clusterapi.StreamRecords
+	}
+	return clusterapi.Snapshot
+}

@@ -1,0 +1,118 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+)
+
+// comparing defines the flags of the commands that compare replicas.
+func (f *flags) comparing() {
+	f.servers()
+	f.StringVar(&f.settings.statefulSet, "statefulset", "", "name of the StatefulSet")
+}
+
+func compareCommand(b builder) *cobra.Command {
+	define := func(f *flags) {
+		f.comparing()
+		f.output()
+	}
+	return b.command("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", commandline.Arguments(0, 1), define, runCompare)
+}
+
+// comparedShard is an element of the output of compare.
+type comparedShard struct {
+	compare.Report
+	Error string `json:"error,omitempty"`
+}
+
+func runCompare(ctx context.Context, s *settings, args []string) error {
+	if err := oneOf("output", s.output, "text", "json"); err != nil {
+		return err
+	}
+	cluster, shards, err := s.namedShards(ctx, strings.Join(args, ""))
+	if err != nil {
+		return err
+	}
+	all := []comparedShard{}
+	for _, name := range shards {
+		report, err := compare.Open(ctx, cluster, name.Collection, name.Shard)
+		if err == nil {
+			report, err = report.Compare(ctx, cluster, nil)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		one := comparedShard{Report: report}
+		if err != nil {
+			one.Error = err.Error()
+		}
+		if all = append(all, one); s.output == "text" {
+			if err := s.printf("%s", s.comparedText(one)); err != nil {
+				return err
+			}
+		}
+	}
+	if s.output == "json" {
+		err = writeJSON(s.process.Out, all)
+	}
+	if err == nil && slices.ContainsFunc(all, func(one comparedShard) bool { return one.Differing > 0 || one.Error != "" }) {
+		return commandline.ErrReported
+	}
+	return err
+}
+
+// namedShards returns the shards of a collection, one shard, or with "" all.
+func (s *settings) namedShards(ctx context.Context, wanted string) (cluster backup.Cluster, shards []plan.ShardName, err error) {
+	if cluster, err = s.servers(); err != nil {
+		return cluster, nil, err
+	}
+	collections, err := cluster.Collections(ctx)
+	for _, c := range collections {
+		for _, id := range c.Shards {
+			if name := (plan.ShardName{Collection: c.Name, Shard: id}); wanted == "" || wanted == c.Name || wanted == name.String() {
+				shards = append(shards, name)
+			}
+		}
+	}
+	if err == nil && wanted != "" && len(shards) == 0 {
+		err = fmt.Errorf("the cluster has no collection or shard %q; name a collection, not an alias", wanted)
+	}
+	return cluster, shards, err
+}
+
+// replicaName returns the pod of a replica, or its URL if the peers were named so.
+func (s *settings) replicaName(r compare.Replica) string {
+	address, err := url.Parse(r.URL)
+	if err != nil || len(s.backup.urls) > 0 {
+		return r.URL
+	}
+	return strings.TrimSuffix(address.Hostname(), "."+s.domain)
+}
+
+func (s *settings) comparedText(c comparedShard) string {
+	name := strings.Map(visible, c.String())
+	switch {
+	case c.Error != "":
+		return fmt.Sprintf("%s: NOT COMPARED: %s\n", name, strings.Map(visible, c.Error))
+	case len(c.Replicas) == 1:
+		return fmt.Sprintf("%s: one replica, %d points\n", name, c.Replicas[0].Points)
+	case c.Differing == 0:
+		return fmt.Sprintf("%s: %d equal replicas, %d points\n", name, len(c.Replicas), c.Replicas[0].Points)
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s: %d points DIFFER, such as %v\n", name, c.Differing, c.Examples)
+	for _, r := range c.Replicas {
+		fmt.Fprintf(&text, "  %s (peer %s): %d points, lacks %d\n", s.replicaName(r), r.Peer, r.Points, r.Lacks)
+	}
+	return text.String()
+}

@@ -1,0 +1,115 @@
+package consistency
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// job is one comparison.
+type job struct {
+	shard plan.ShardName
+	// to and since identify the transfer that it checks; to is 0 if there is none.
+	to    clusterapi.PeerID
+	since time.Time
+	// peers are the source and the receiver, in this order, or else all peers of the shard.
+	peers []clusterapi.PeerID
+}
+
+func (j job) key() string { return fmt.Sprint(j.shard, j.to, j.since.UnixNano(), j.peers) }
+
+// result is what a job has found.
+type result struct {
+	// points differ. Of them, returned are those that only the first peer lacks.
+	points, returned int
+	err              error
+}
+
+// jobOf returns the comparison of all replicas of a shard.
+func jobOf(p topology.Picture, name plan.ShardName) job {
+	j := job{shard: name}
+	shard, _ := p.Shard(name.Collection, name.Shard)
+	for _, r := range shard.Replicas {
+		j.peers = append(j.peers, r.Peer)
+	}
+	return j
+}
+
+// job compares a receiver with its source alone: what the source differs in from others is not caused by the transfer.
+func (t Transfer) job(p topology.Picture) job {
+	j := jobOf(p, t.Shard)
+	if j.to, j.since = t.To, t.Since; t.From != 0 {
+		j.peers = []clusterapi.PeerID{t.From, t.To}
+	}
+	return j
+}
+
+// possible reports whether the replicas are Active on live peers.
+func (j job) possible(p topology.Picture) bool {
+	shard, _ := p.Shard(j.shard.Collection, j.shard.Shard)
+	return len(j.peers) > 1 && !slices.ContainsFunc(j.peers, func(id clusterapi.PeerID) bool {
+		r, _ := shard.On(id)
+		return r.State != clusterapi.Active || !p.Live(id)
+	})
+}
+
+// obsolete reports whether the result of a job would say nothing. A peer that misses an observation does not make it so.
+func (s State) obsolete(p topology.Picture, j job) bool {
+	shard, known := p.Shard(j.shard.Collection, j.shard.Shard)
+	if quorum, _ := p.Quorum(); !known {
+		return quorum
+	}
+	now := jobOf(p, j.shard)
+	if i := s.index(j.shard, j.to); i >= 0 {
+		now = s.Transfers[i].job(p)
+	}
+	return now.key() != j.key() || j.to == 0 && s.transferred(j.shard) ||
+		slices.ContainsFunc(shard.Replicas, func(r topology.Replica) bool { return outdated(r) && slices.Contains(j.peers, r.Peer) })
+}
+
+// transferred reports whether the shard has a transfer, whose comparison comes first.
+func (s State) transferred(shard plan.ShardName) bool {
+	return slices.ContainsFunc(s.Transfers, func(t Transfer) bool { return t.Shard == shard })
+}
+
+// conclude records the result of a job that is not obsolete.
+func (s State) conclude(p topology.Picture, j job, r result, repair bool) State {
+	s = s.clone()
+	i := s.index(j.shard, j.to)
+	var t Transfer
+	if i >= 0 {
+		t = s.Transfers[i]
+	}
+	// The routes for single replicas are undocumented. A server without them must still be drained, by the safe method.
+	if clusterapi.IsUnknownRoute(r.err) && i >= 0 && (t.Method == "" || t.Method == clusterapi.StreamRecords) {
+		r = result{}
+	}
+	switch {
+	case r.err != nil && i >= 0:
+		s.Transfers[i].Error = fmt.Sprintf("%.400s", r.err)
+		return s
+	case r.err != nil:
+		return s
+	case r.points > 0 && r.points == r.returned && repair && t.repairable():
+		s.Transfers[i].Stage, s.Transfers[i].Error = plan.Returned, ""
+		return s
+	case r.points == 0 && t.Why != "":
+		s.Transfers[i].Stage, s.Transfers[i].Error = plan.Equal, ""
+	case i >= 0:
+		s.Transfers = slices.Delete(s.Transfers, i, i+1)
+	}
+	known := slices.IndexFunc(s.Differences, func(d Difference) bool { return d.Shard == j.shard })
+	switch {
+	case r.points > 0 && known >= 0:
+		s.Differences[known].Points = r.points
+	case r.points > 0 && (t.Method != "" || len(s.Differences) < mostRecords):
+		s.Differences = append(s.Differences, Difference{Shard: j.shard, Points: r.points})
+	case known >= 0 && len(j.peers) == len(jobOf(p, j.shard).peers):
+		s.Differences = slices.Delete(s.Differences, known, known+1)
+	}
+	return s
+}

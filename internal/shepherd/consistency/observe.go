@@ -1,0 +1,154 @@
+package consistency
+
+import (
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// requestedFor is how long after a request without an answer the consensus may still apply it.
+const requestedFor = time.Minute
+
+// Begin records a transfer before it is requested, so that the next tend finishes it.
+func (s State) Begin(p topology.Picture, m plan.Move) State {
+	source, _ := p.Member(m.From)
+	t := Transfer{
+		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
+		Since:    p.At, Method: m.Method, SourceStarted: source.Started, NoRepair: m.Overwrites,
+	}
+	if m.Kind == plan.MoveShard {
+		t.Why = m.Why
+	}
+	s = s.clone()
+	if i := s.index(m.Shard, m.To); i >= 0 {
+		if m.Overwrites {
+			t.Why = s.Transfers[i].Why
+		}
+		s.Transfers = slices.Delete(s.Transfers, i, i+1)
+	}
+	s.Transfers = append(s.Transfers, t)
+	return s
+}
+
+// observe follows the transfers through a picture. repair says whether tend may repair replicas.
+func (s State) observe(p topology.Picture, repair bool) State {
+	// Only a quorum can tell that something is gone.
+	quorum, _ := p.Quorum()
+	var next State
+	for _, t := range s.withRecoveries(p).Transfers {
+		shard, _ := p.Shard(t.Shard.Collection, t.Shard.Shard)
+		_, received := shard.On(t.To)
+		switch {
+		case received && len(shard.Replicas) > 1:
+			if t = t.observe(p, shard, repair); t.Stage == plan.Equal && t.Why == "" {
+				continue
+			}
+		case quorum && (t.Stage != plan.Requested || p.At.Sub(t.Since) >= requestedFor):
+			continue
+		}
+		next.Transfers = append(next.Transfers, t)
+	}
+	for _, d := range s.Differences {
+		if shard, _ := p.Shard(d.Shard.Collection, d.Shard.Shard); len(shard.Replicas) > 1 || !quorum {
+			next.Differences = append(next.Differences, d)
+		}
+	}
+	return next
+}
+
+// withRecoveries adds the replicas that the server or somebody else recovers.
+func (s State) withRecoveries(p topology.Picture) State {
+	s = s.clone()
+	for _, c := range p.Collections {
+		for _, shard := range c.Shards {
+			for _, r := range shard.Replicas {
+				name := plan.ShardName{Collection: c.Name, Shard: shard.ID}
+				seen, transferred := transferTo(shard, r.Peer)
+				room := len(s.Transfers) < mostRecords || transferred && seen.Method != clusterapi.WALDelta
+				if (transferred || outdated(r)) && room && s.index(name, r.Peer) < 0 {
+					s.Transfers = append(s.Transfers, Transfer{Received: plan.Received{Shard: name, To: r.Peer}})
+				}
+			}
+		}
+	}
+	return s
+}
+
+func transferTo(shard topology.Shard, id clusterapi.PeerID) (clusterapi.Transfer, bool) {
+	for _, t := range shard.Transfers {
+		if t.To == id {
+			return t, true
+		}
+	}
+	return clusterapi.Transfer{}, false
+}
+
+// outdated reports whether a replica is known to lack writes.
+func outdated(r topology.Replica) bool {
+	switch r.State {
+	case clusterapi.Dead, clusterapi.Partial, clusterapi.PartialSnapshot, clusterapi.Recovery, clusterapi.ManualRecovery, topology.Dummy:
+		return true
+	default:
+		return false
+	}
+}
+
+func (t Transfer) observe(p topology.Picture, shard topology.Shard, repair bool) Transfer {
+	before := t.Stage
+	t = t.observeSource(p, shard)
+	receiver, _ := shard.On(t.To)
+	seen, transferred := transferTo(shard, t.To)
+	// The server recovers the receiver of a failed transfer by itself, from any replica and by any method.
+	foreign := transferred && (seen.From != t.From || t.Method == clusterapi.StreamRecords && seen.Method != t.Method)
+	switch {
+	case t.Why != "" && (t.Stage == plan.Failed || receiver.State == clusterapi.Dead || foreign):
+		t.Stage = plan.Failed
+	case transferred:
+		t.Stage, t.NoRepair = plan.Copying, t.NoRepair || seen.Method == clusterapi.WALDelta && t.Method != ""
+		if seen.Method != clusterapi.WALDelta {
+			source, _ := p.Member(seen.From)
+			t.From, t.Method, t.SourceStarted = seen.From, seen.Method, source.Started
+		}
+	case receiver.State == clusterapi.Dead: // the last transfer says nothing about the next one
+		t.Stage, t.From, t.Method = plan.Copying, 0, ""
+	case outdated(receiver):
+		t.Stage = plan.Copying
+	case t.Stage == plan.Equal, t.Stage == plan.Returned && repair && t.repairable():
+	case receiver.State == clusterapi.Active:
+		t.Stage = plan.Comparing
+	}
+	if t.Stage != before {
+		t.Since, t.Error = p.At, ""
+	}
+	return t
+}
+
+func (t Transfer) observeSource(p topology.Picture, shard topology.Shard) Transfer {
+	member, _ := p.Member(t.From)
+	switch source, there := shard.On(t.From); {
+	case t.From == 0:
+	case !there || outdated(source):
+		t.From, t.Why = 0, ""
+	case !member.Started.IsZero() && !member.Started.Equal(t.SourceStarted):
+		t.NoRepair = true
+	}
+	return t
+}
+
+// repairable reports whether the replica has nothing but what its source gave it, and what clients have written to both.
+// Then points that the source lacks are deleted ones.
+func (t Transfer) repairable() bool { return t.From != 0 && t.Method != "" && !t.NoRepair }
+
+// Recovering reports whether the server is about to recover a replica, or tries a WAL delta. The snapshot that it falls
+// back to may take only a second, and tend has to see it.
+func (s State) Recovering(p topology.Picture) bool {
+	return slices.ContainsFunc(s.Transfers, func(t Transfer) bool {
+		return t.Stage == plan.Copying && t.Method == "" && p.At.Sub(t.Since) < recoveringFor
+	})
+}
+
+// recoveringFor bounds that for a replica that stays Dead.
+const recoveringFor = 5 * time.Minute

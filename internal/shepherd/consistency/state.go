@@ -1,0 +1,100 @@
+// Package consistency decides which replicas tend compares, runs the comparisons, and records their results. It changes
+// nothing in the cluster: the planner drops and repairs replicas by its State.
+package consistency
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+)
+
+// Key is the entry of tend's ConfigMap that has the State. Another format gets another key.
+const Key = "comparisons.v1"
+
+// mostRecords bounds each list of the State, because a ConfigMap has 1 MiB. Transfers of whole replicas are always
+// recorded; the walk finds what else is left out.
+const mostRecords = 300
+
+// State is what has yet to be compared, and what was found. Its methods return a changed copy.
+type State struct {
+	Transfers   []Transfer   `json:"transfers,omitempty"`
+	Differences []Difference `json:"differences,omitempty"`
+}
+
+// Transfer is a replica that tend has requested or has seen being recovered.
+type Transfer struct {
+	plan.Received
+	// Since is when it reached its stage.
+	Since time.Time `json:"since"`
+	// Method is empty if no transfer of the whole replica was seen. After a WAL delta, the replica still has data of its own.
+	Method string `json:"method,omitempty"`
+	// SourceStarted identifies the process of the source. One that has restarted may have lost writes.
+	SourceStarted time.Time `json:"sourceStarted,omitzero"`
+	// NoRepair is true if the replica was repaired once, or if its source can no longer be trusted.
+	NoRepair bool `json:"noRepair,omitempty"`
+	// Error is why the last comparison has failed.
+	Error string `json:"error,omitempty"`
+}
+
+// Difference is a shard whose Active replicas differ.
+type Difference struct {
+	Shard plan.ShardName `json:"shard"`
+	// Points is how many points differ at least.
+	Points int `json:"points"`
+}
+
+// Parse is the inverse of String. Any other text is an empty State.
+func Parse(text string) (s State) {
+	if json.Unmarshal([]byte(text), &s) != nil {
+		return State{}
+	}
+	return s
+}
+
+func (s State) String() string {
+	if len(s.Transfers)+len(s.Differences) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(s) // it has only texts, numbers and times
+	return string(text)
+}
+
+// Received returns the transfers of whole replicas, for the planner.
+func (s State) Received() (list []plan.Received) {
+	for _, t := range s.Transfers {
+		if t.Method != "" {
+			list = append(list, t.Received)
+		}
+	}
+	return list
+}
+
+// Differing returns the shards whose replicas differ.
+func (s State) Differing() map[plan.ShardName]bool {
+	shards := map[plan.ShardName]bool{}
+	for _, d := range s.Differences {
+		shards[d.Shard] = true
+	}
+	return shards
+}
+
+// Balancing reports whether a move for balance has begun and has yet to end.
+func (s State) Balancing() bool {
+	return slices.ContainsFunc(s.Transfers, func(t Transfer) bool { return t.Why == plan.WhyBalance && t.Stage != plan.Requested })
+}
+
+// Failed reports whether the receiver of a move is to be dropped.
+func (s State) Failed(m plan.Move) bool {
+	i := s.index(m.Shard, m.To)
+	return i >= 0 && s.Transfers[i].Stage == plan.Failed
+}
+
+func (s State) clone() State { return State{slices.Clone(s.Transfers), slices.Clone(s.Differences)} }
+
+// index returns the position of the transfer to a replica, or -1.
+func (s State) index(shard plan.ShardName, to clusterapi.PeerID) int {
+	return slices.IndexFunc(s.Transfers, func(t Transfer) bool { return t.To == to && t.Shard == shard })
+}

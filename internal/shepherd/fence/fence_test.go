@@ -1,0 +1,181 @@
+package fence
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+)
+
+func TestDecide(t *testing.T) {
+	t.Parallel()
+	standings := map[rune]Standing{'?': Unknown, 'r': Reached, 'g': Gone, 'i': Isolated, 'f': Fenced}
+	for name, c := range map[string]struct {
+		peers                    string
+		hasFenced, exempt, fence bool
+	}{
+		"a server that has not started":          {},
+		"a single peer":                          {peers: "r"},
+		"a majority":                             {peers: "r?r"},
+		"cut off":                                {peers: "?r?", fence: true},
+		"still cut off":                          {peers: "?r?", hasFenced: true, fence: true},
+		"lifted by an operator":                  {peers: "?r?", exempt: true},
+		"the last survivor":                      {peers: "grg"},
+		"one is gone, the other no majority":     {peers: "?rg"},
+		"all are cut off":                        {peers: "frf", fence: true},
+		"all are fenced":                         {peers: "frf", hasFenced: true},
+		"not all are fenced":                     {peers: "fr?", hasFenced: true, fence: true},
+		"two of five":                            {peers: "rr???", fence: true},
+		"two of five, and one is gone":           {peers: "rr??g"},
+		"the second of two, the first is silent": {peers: "?r"},
+		"the second of two, the first runs":      {peers: "ir", hasFenced: true, fence: true},
+		"the first of two":                       {peers: "ri"},
+		"the higher half of four":                {peers: "irri", fence: true},
+		"the lower half of four":                 {peers: "riir"},
+	} {
+		in := Case{HasFenced: c.hasFenced, Exempt: c.exempt}
+		for _, letter := range c.peers {
+			in.Peers = append(in.Peers, standings[letter])
+		}
+		assert.Equal(t, c.fence, Decide(in).Fence, name)
+	}
+}
+
+// faults are those of a simulated release of three pods.
+type faults struct {
+	// sides has the side of a cut that each pod is on.
+	sides                             [3]int
+	noDNS, noAPI, noSidecars, starved bool
+	// pod is the status of all pods.
+	pod kube.Pod
+}
+
+type release struct {
+	mu sync.Mutex
+	faults
+	claims [3]kube.Claim
+	fences [3]*Fence
+}
+
+func (r *release) now() faults {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.faults
+}
+
+func (r *release) Pod(ctx context.Context, _ string) (kube.Pod, error) {
+	if r.now().noAPI {
+		<-ctx.Done()
+	}
+	return r.now().pod, ctx.Err()
+}
+
+func (r *release) Claim(_ context.Context, ordinal int) (kube.Claim, bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.claims[ordinal], true, nil
+}
+
+func (r *release) AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error {
+	if _, err := r.Pod(ctx, ""); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.claims[ordinal].Isolation = kube.ParseIsolation(*annotations[kube.AnnotationIsolation])
+	return nil
+}
+
+type connection struct {
+	net.Conn
+	to net.Addr
+}
+
+func (c connection) RemoteAddr() net.Addr { return c.to }
+func (connection) Close() error           { return nil }
+
+func (r *release) dialer(from int) Dialer {
+	return func(ctx context.Context, _, address string) (net.Conn, error) {
+		var to, port int
+		_, byIP := fmt.Sscanf(address, "q-%d.headless:%d", &to, &port)
+		_, _ = fmt.Sscanf(address, "127.0.0.%d:%d", &to, &port)
+		switch f := r.now(); {
+		case f.starved:
+			<-time.After(3 * round)
+		case f.sides[from] != f.sides[to], f.noDNS && byIP == nil, f.noSidecars && port == 6338:
+			<-ctx.Done()
+		}
+		return connection{to: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(to)), Port: port}}, ctx.Err()
+	}
+}
+
+// after returns the ordinals whose servers are fenced after so long with the faults.
+func (r *release) after(d time.Duration, f faults) (fenced []int) {
+	r.mu.Lock()
+	r.faults = f
+	r.mu.Unlock()
+	<-time.After(d)
+	for ordinal, fence := range r.fences {
+		if is, _ := New(fence.options).Fenced(); is { // as a restarted sidecar finds it
+			fenced = append(fenced, ordinal)
+		}
+	}
+	return fenced
+}
+
+func TestRun(t *testing.T) {
+	t.Parallel()
+	cut := [3]int{0, 1, 0}
+	for name, c := range map[string]struct {
+		faults
+		soon, later []int
+	}{
+		"a cut":                           {faults{sides: cut}, []int{1}, []int{1}},
+		"a cut without the API server":    {faults{sides: cut, noAPI: true}, []int{1}, []int{1}},
+		"each pod is cut off":             {faults: faults{sides: [3]int{0, 1, 2}}, soon: []int{0, 1, 2}},
+		"the other containers have ended": {faults: faults{sides: cut, pod: kube.Pod{Crashing: true}}},
+		"the other pods start slowly":     {faults: faults{sides: cut, pod: kube.Pod{Starting: true}}},
+		"no DNS and no API server":        {faults: faults{noDNS: true, noAPI: true}},
+		"a policy closes the sidecars":    {faults: faults{noSidecars: true}},
+		"no CPU time":                     {faults: faults{starved: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := &release{}
+				var running sync.WaitGroup
+				t.Cleanup(running.Wait)
+				for ordinal := range r.fences {
+					f := New(Options{
+						After: 5 * time.Second, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
+						Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+					})
+					f.SetPeers([]clusterapi.Peer{{URI: "http://q-0.headless:6335/"}, {URI: "http://q-1.headless:6335/"}, {URI: "http://q-2.headless:6335/"}})
+					r.fences[ordinal] = f
+					running.Go(func() { f.Run(t.Context()) })
+				}
+				assert.Empty(t, r.after(round/2, faults{}))
+				assert.Empty(t, r.after(4*time.Second, c.faults))
+				assert.Equal(t, c.soon, r.after(2*time.Second, c.faults))
+				assert.Equal(t, c.later, r.after(2*time.Minute, c.faults))
+				assert.Empty(t, r.after(10*time.Second, faults{}))
+				claim, _, _ := r.Claim(t.Context(), 1)
+				assert.Equal(t, c.soon != nil, !claim.Isolation.Lifted.IsZero(), "the claim tells of each fence")
+			})
+		})
+	}
+}
+
+func TestStoredIsolation(t *testing.T) {
+	t.Parallel()
+	const stored = `{"since":"2026-12-27T10:00:00Z","renewed":"2026-12-27T10:00:09Z","fenced":"2026-12-27T10:00:04Z","lifted":"2026-12-27T10:00:08Z","why":"a cut"}`
+	assert.JSONEq(t, stored, kube.ParseIsolation(stored).String())
+}

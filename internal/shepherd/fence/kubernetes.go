@@ -1,0 +1,94 @@
+package fence
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+)
+
+// Kubernetes is the part of the API server that the fence uses.
+type Kubernetes interface {
+	Pod(ctx context.Context, name string) (kube.Pod, error)
+	Claim(ctx context.Context, ordinal int) (claim kube.Claim, found bool, err error)
+	AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error
+}
+
+// evidence is what the API server has said about a pod.
+type evidence struct {
+	at    time.Time
+	gone  bool
+	ip    string
+	claim kube.Claim
+}
+
+// goneFor lets the last survivor outlast a restart of the API server. After that, a pod that was gone may be back.
+const goneFor = time.Minute
+
+// standing returns that of a peer that is not reached.
+func (e evidence) standing(now time.Time) Standing {
+	switch report := e.claim.Isolation; {
+	case e.gone && now.Sub(e.at) < goneFor:
+		return Gone
+	case !report.Current(now):
+		return Unknown
+	case report.HasFenced():
+		return Fenced
+	default:
+		return Isolated
+	}
+}
+
+// exempt reports whether an operator wants the server on the claim to run. A survivor may still list the lost peers.
+func (e evidence) exempt(now time.Time) bool {
+	return now.Before(e.claim.UnfencedUntil) || e.claim.Survivor.Peer != 0 && e.claim.Survivor.Peer == e.claim.Peer
+}
+
+// exchange reports the pod's isolation, and reads the evidence on the peers that it does not reach. It runs beside the
+// probes, so that a silent API server delays no fence. While the pod reaches a majority, it makes no request.
+func (f *Fence) exchange(ctx context.Context) {
+	f.mu.Lock()
+	report, unreached := f.state.Isolation, f.unreached
+	f.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, kube.IsolationLife/2)
+	defer cancel()
+	var asking errgroup.Group
+	if !report.Since.IsZero() {
+		for _, ordinal := range append([]int{f.options.Ordinal}, unreached...) {
+			asking.Go(func() error { return f.read(ctx, ordinal) })
+		}
+	}
+	// A single round without an answer is not worth a write.
+	if report.Renewed.Equal(report.Since) {
+		report.Since, report.Renewed = time.Time{}, time.Time{}
+	}
+	if report != f.reported {
+		asking.Go(func() error {
+			err := f.options.Kubernetes.AnnotateClaim(ctx, f.options.Ordinal, map[string]*string{kube.AnnotationIsolation: new(report.String())})
+			if err == nil {
+				f.reported = report
+			}
+			return err
+		})
+	}
+	if err := asking.Wait(); err != nil {
+		f.options.Log.Debug("the fence has no answer of the API server", "error", err.Error())
+	}
+}
+
+func (f *Fence) read(ctx context.Context, ordinal int) error {
+	e := evidence{at: time.Now()}
+	pod, err := f.options.Kubernetes.Pod(ctx, f.options.Names.Pod(ordinal))
+	if err != nil && !kube.IsNotFound(err) {
+		return err
+	}
+	// The status of a pod on a node that does not report still says that it runs.
+	e.gone, e.ip = err != nil || pod.Starting || pod.Waiting || pod.Crashing, pod.IP
+	e.claim, _, err = f.options.Kubernetes.Claim(ctx, ordinal)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.evidence[ordinal] = e
+	return err
+}

@@ -1,0 +1,53 @@
+package kube
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Annotations of a data claim for the fence.
+const (
+	// AnnotationIsolation has the Isolation of its pod. Another format gets another name.
+	AnnotationIsolation = "qdrant-shepherd.io/isolation-v1"
+	// AnnotationUnfencedUntil is a time in RFC 3339 until which its server is not fenced.
+	AnnotationUnfencedUntil = "qdrant-shepherd.io/unfenced-until"
+)
+
+// IsolationLife is how long a report of an Isolation counts. It allows for a slow API server and for clocks that differ a little.
+const IsolationLife = 10 * time.Second
+
+// Isolation is what a sidecar reports about reaching its peers.
+type Isolation struct {
+	// Since is when the pod stopped reaching a majority; zero while it reaches one. Until then the report is renewed.
+	Since   time.Time `json:"since,omitzero"`
+	Renewed time.Time `json:"renewed,omitzero"`
+	// Fenced is when the last fence began, and Why its reason. Lifted is when it ended; zero while it lasts.
+	Fenced time.Time `json:"fenced,omitzero"`
+	Lifted time.Time `json:"lifted,omitzero"`
+	Why    string    `json:"why,omitempty"`
+}
+
+// Current reports whether the pod runs and reaches no majority.
+func (i Isolation) Current(now time.Time) bool {
+	return !i.Since.IsZero() && now.Sub(i.Renewed).Abs() < IsolationLife
+}
+
+// IsFenced reports whether the server was fenced at the time of the report.
+func (i Isolation) IsFenced() bool { return !i.Fenced.IsZero() && i.Lifted.IsZero() }
+
+// HasFenced reports whether the server was fenced at any time since it last reached a majority.
+func (i Isolation) HasFenced() bool { return !i.Since.IsZero() && !i.Fenced.Before(i.Since) }
+
+// String returns the value of AnnotationIsolation.
+func (i Isolation) String() string {
+	text, _ := json.Marshal(i) // it has only texts and times
+	return string(text)
+}
+
+// ParseIsolation returns a zero value for a text that is none.
+func ParseIsolation(text string) (i Isolation) {
+	if json.Unmarshal([]byte(text), &i) != nil {
+		return Isolation{}
+	}
+	return i
+}

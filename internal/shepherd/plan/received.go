@@ -1,0 +1,86 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// Received is a replica that a transfer creates or overwrites as a whole. A snapshot can bring deleted points back, so the
+// source stays until the two are compared.
+type Received struct {
+	Shard ShardName `json:"shard"`
+	// From is 0 if the source is unknown, or has not been Active all the time since.
+	From clusterapi.PeerID `json:"from,omitempty"`
+	To   clusterapi.PeerID `json:"to"`
+	// Why is the reason of the MoveShard that ends with the drop of From's replica; empty if that replica stays.
+	Why   string `json:"why,omitempty"`
+	Stage Stage  `json:"stage"`
+}
+
+// Stage is how far a received replica is.
+type Stage string
+
+// Values of Stage.
+const (
+	Requested Stage = "requested" // no peer shows the replica yet
+	Copying   Stage = "copying"
+	Comparing Stage = "comparing"
+	Equal     Stage = "equal"
+	Failed    Stage = "failed"   // the transfer of a move has failed, and its receiver is to be dropped
+	Returned  Stage = "returned" // its only difference is points that the source lacks, and it is to be repaired
+)
+
+// finishTransfers plans what follows a transfer, and keeps drains and balancing off the shards that wait for it.
+func (d *draft) finishTransfers() {
+	if len(d.goal.Received) == 0 {
+		return
+	}
+	byShard := map[ShardName][]Received{}
+	for _, r := range d.goal.Received {
+		byShard[r.Shard] = append(byShard[r.Shard], r)
+	}
+	mayRepair, _ := d.picture.Whole()
+	for _, s := range d.shards {
+		for _, r := range byShard[s.name] {
+			if _, there := s.On(r.To); !there || s.frozen != "" {
+				continue
+			}
+			if r.Stage != Equal {
+				s.doubted = append(s.doubted, r.To)
+			}
+			source, _ := s.On(r.From)
+			switch both := d.serves(s, r.From) && d.serves(s, r.To); {
+			case r.Stage == Failed && d.serves(s, r.From):
+				d.do(s, Move{Kind: DropReplica, From: r.To, Why: r.Why})
+			case r.Stage == Equal && both && len(s.Transfers) == 0:
+				d.do(s, Move{Kind: DropReplica, From: r.From, Why: r.Why})
+			case r.Stage == Returned && both && mayRepair:
+				d.do(s, Move{Kind: ReplicateShard, From: r.From, To: r.To, Overwrites: true, Why: WhyRepair})
+				mayRepair, s.uncompared = false, true
+			// A source that has left for good cannot be compared, and must not keep its drain from ending.
+			case both, source.State == clusterapi.Active && d.goal.Running[r.From] && d.serves(s, r.To):
+				s.uncompared = true
+			// A source that has missed a write may still be the only replica without the deleted points.
+			case r.From == 0 && !slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return !d.serves(s, id) }):
+				s.uncompared = true
+			}
+		}
+	}
+}
+
+// serves reports whether the peer is live and has an Active replica of the shard.
+func (d *draft) serves(s *shard, id clusterapi.PeerID) bool {
+	r, _ := s.On(id)
+	return r.State == clusterapi.Active && d.live[id]
+}
+
+// dropLeaver drops the replica of a peer that leaves, unless it may be the only right one.
+func (d *draft) dropLeaver(s *shard, leaver clusterapi.PeerID) {
+	if d.goal.Differing[s.name] && d.serves(s, leaver) {
+		d.hinder(s, leaver, Differs, fmt.Sprintf("shard %s stays on %s, because its replicas differ: choose the right one with shepherd repair", s.name, d.picture.Name(leaver)))
+		return
+	}
+	d.do(s, Move{Kind: DropReplica, From: leaver, Why: WhyDrain})
+}

@@ -1,0 +1,96 @@
+package tend
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// compareReplicas brings the comparisons of the facts up to date. The ConfigMap is read only once: an observation cannot
+// be repeated, so it must count even if it could not be stored.
+func (l *loop) compareReplicas(ctx context.Context, p topology.Picture, began time.Time) {
+	if l.comparisons == nil {
+		if l.facts.NoState != "" {
+			return
+		}
+		l.comparisons = new(l.facts.Comparisons)
+	}
+	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
+		Picture: p, Began: began, Copying: l.facts.Copying,
+		Reader: func(id clusterapi.PeerID) compare.Reader { return l.o.Peer(l.pods[id]) },
+	})
+	l.facts.Comparisons = *l.comparisons
+	if l.comparisons.String() == l.facts.State[consistency.Key] || l.facts.NoState != "" {
+		return
+	}
+	if err := l.storeComparisons(ctx, *l.comparisons); err != nil {
+		l.once.say(ctx, consistency.Key, slog.LevelWarn, "storing the comparisons of replicas: "+err.Error())
+		return
+	}
+	l.once.over(ctx, consistency.Key, "the comparisons of replicas are stored again")
+}
+
+func (l *loop) storeComparisons(ctx context.Context, s consistency.State) error {
+	return l.o.Store.UpdateState(ctx, func(data map[string]string) {
+		if data[consistency.Key] = s.String(); data[consistency.Key] == "" {
+			delete(data, consistency.Key)
+		}
+	})
+}
+
+// rememberTransfer stores the transfer of a move before it begins, and returns the comparisons that hold if it does begin.
+// Without the ConfigMap, nothing begins that ends with the loss of an Active replica.
+func (l *loop) rememberTransfer(ctx context.Context, p topology.Picture, m plan.Move) (*consistency.State, error) {
+	destructive := m.Kind == plan.MoveShard || m.Kind == plan.ReplicateShard && m.Overwrites || m.Kind == plan.DropReplica && p.Live(m.From)
+	switch {
+	case l.comparisons == nil && destructive:
+		return nil, errors.New("it is unknown which replicas have yet to be compared: " + l.facts.NoState)
+	case l.comparisons == nil || m.Method == "":
+		return l.comparisons, nil
+	}
+	next := l.comparisons.Begin(p, m)
+	if err := l.storeComparisons(ctx, next); err != nil && destructive {
+		return nil, err
+	}
+	return &next, nil
+}
+
+// comparisonNotes reports the replicas that differ or cannot be compared.
+func comparisonNotes(f Facts, p topology.Picture) (notes []Note) {
+	for _, d := range f.Comparisons.Differences {
+		notes = append(notes, Note{Reason: ReplicasDiffer, Subject: d.Shard.String(), Warning: true, Text: fmt.Sprintf(
+			"the replicas of shard %s differ in at least %d points: see how with shepherd compare %s, and choose the right one with shepherd repair", d.Shard, d.Points, d.Shard)})
+	}
+	for _, t := range f.Comparisons.Transfers {
+		switch replica := fmt.Sprintf("shard %s on %s", t.Shard, p.Name(t.To)); {
+		case t.Stage == plan.Returned:
+			notes = append(notes, Note{Reason: PointsReturned, Warning: true, Text: fmt.Sprintf(
+				"a transfer has brought deleted points back into %s: it is repaired from %s once all replicas are Active", replica, p.Name(t.From))})
+		case t.Error != "":
+			notes = append(notes, Note{Reason: ComparisonFails, Subject: replica, Warning: true, Text: fmt.Sprintf("%s could not be compared after its transfer, which is tried again: %s", replica, t.Error)})
+		}
+	}
+	return notes
+}
+
+// Whole is topology.Picture.Whole with what the comparisons show.
+func (f Facts) Whole(p topology.Picture) (bool, []string) {
+	_, reasons := p.Whole()
+	for _, r := range f.Comparisons.Received() {
+		if shard, _ := p.Shard(r.Shard.Collection, r.Shard.Shard); r.Stage != plan.Requested && len(shard.Transfers) == 0 {
+			reasons = append(reasons, fmt.Sprintf("the transfer of shard %s to %s is not finished: %s", r.Shard, p.Name(r.To), r.Stage))
+		}
+	}
+	for _, d := range f.Comparisons.Differences {
+		reasons = append(reasons, fmt.Sprintf("the replicas of shard %s differ", d.Shard))
+	}
+	return len(reasons) == 0, reasons
+}

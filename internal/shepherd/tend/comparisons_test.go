@@ -1,0 +1,105 @@
+package tend
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/busytest"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+)
+
+// busyPair is a release of two real servers, of which the second has the only replica of a shard that is optimizing.
+type busyPair struct {
+	*fixture
+	options Options
+	clients [2]*clusterapi.Client
+}
+
+func newBusyPair(t *testing.T) busyPair {
+	t.Helper()
+	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{}).Servers
+	busytest.Server{URL: servers[0].URL()}.Create(t, "busy")
+	if _, err := clusterapi.New(servers[0].URL(), "").ReplicaStatus(t.Context(), "busy", 0); err == nil {
+		slices.Reverse(servers)
+		servers[0].Name, servers[1].Name = servers[1].Name, servers[0].Name
+	}
+	b := busyPair{fixture: realFixture(t, servers), clients: [2]*clusterapi.Client{clusterapi.New(servers[0].URL(), ""), clusterapi.New(servers[1].URL(), "")}}
+	b.options = b.realOptions(servers)
+	b.options.Interval, b.options.Fast, b.options.Compare = 200*time.Millisecond, 200*time.Millisecond, consistency.Settings{Repair: true, Settle: time.Second}
+	return b
+}
+
+func (b busyPair) await(what string, condition func() bool) {
+	b.t.Helper()
+	require.Eventually(b.t, condition, patience, 100*time.Millisecond, what)
+}
+
+// points returns -1 for a server without a replica.
+func (b busyPair) points(ordinal int) int {
+	points, err := b.clients[ordinal].CountReplica(b.t.Context(), "busy", 0, true)
+	if err != nil {
+		return -1
+	}
+	return int(points)
+}
+
+func TestAMoveBringsNoDeletedPointBack(t *testing.T) {
+	for name, method := range map[string]string{"by_default": "", "by_snapshot": clusterapi.Snapshot} {
+		t.Run(name, func(t *testing.T) {
+			b := newBusyPair(t)
+			b.options.Method = method
+			b.scale(1)
+			stop := b.run(b.options)
+			b.await("the transfer", func() bool { return strings.Contains(b.logged(), "started: move") })
+			stop()
+			b.options.Registerer = prometheus.NewRegistry()
+			b.run(b.options)
+			b.await("the drop of the source", func() bool { return b.points(1) < 0 })
+			assert.Equal(t, busytest.Live, b.points(0))
+			assert.Equal(t, method != "", strings.Contains(b.logged(), "why=repair"))
+		})
+	}
+}
+
+func TestWithoutRepairsTheSourceStays(t *testing.T) {
+	slowtest.Skip(t)
+	b := newBusyPair(t)
+	b.options.Method, b.options.Compare.Repair = clusterapi.Snapshot, false
+	b.scale(1)
+	b.run(b.options)
+	b.await("the Events", func() bool { return b.told("ReplicasDiffer") && b.told("because its replicas differ") })
+	assert.Equal(t, []int{busytest.Written, busytest.Live}, []int{b.points(0), b.points(1)})
+}
+
+func TestTheWalkReportsAndDoesNotRepair(t *testing.T) {
+	slowtest.Skip(t)
+	b := newBusyPair(t)
+	replicate := func(method string) {
+		b.await("the transfer", func() bool {
+			return b.clients[1].ReplicateShard(t.Context(), "busy", 0, b.claim(1).Peer, b.claim(0).Peer, method) == nil
+		})
+		for _, client := range b.clients {
+			b.await("its end", func() bool {
+				view, err := client.CollectionCluster(t.Context(), "busy")
+				return err == nil && view.ActiveOn(2) == nil
+			})
+		}
+	}
+	replicate(clusterapi.Snapshot)
+	b.options.Compare.RequestsPerMinute = 600
+	b.run(b.options)
+	b.await("the metric", func() bool { return b.metric("differing_points", "busy", "0") == busytest.Deleted })
+	b.await("the guard", func() bool { return strings.Contains(b.kept(KeyReason), "the replicas of shard busy/0 differ") })
+	assert.Equal(t, busytest.Written, b.points(0))
+	replicate(clusterapi.StreamRecords)
+	b.await("the end of the difference", func() bool { return b.kept(consistency.Key) == "" })
+}

@@ -1,0 +1,140 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+// TestPartitions: Given three peers under shepherd, two copies of each shard, and clients that are connected to one pod; When that pod
+// loses its peers; Then its server is fenced before it acknowledges a write alone, and comes back with the network.
+func TestPartitions(t *testing.T) {
+	c := requireCluster(t)
+	if !c.NodesAreContainers() {
+		t.Skip("SKIP: pods can be cut off only where nodes are this machine's containers; unset E2E_KUBECONFIG")
+	}
+	// A liveness probe that fails would restart the container within a cut.
+	const probes = "probes: {liveness: {periodSeconds: 3, failureThreshold: 5}}"
+	d := installShepherd(t, c, probes)
+
+	t.Run("starved_pods_are_not_fenced", func(t *testing.T) {
+		var frozen sync.WaitGroup
+		for _, pod := range d.Pods(t)[1:] {
+			frozen.Go(func() { assert.NoError(t, c.OnNode(t.Context(), pod.Spec.NodeName, "bash", "-ec", freezeSidecars)) })
+		}
+		frozen.Wait()
+		require.NoError(t, k8s.Steady(t.Context(), 10*time.Second, "no fence", d.unfencedSince(time.Time{})))
+	})
+	t.Run("dropped_packets", func(t *testing.T) {
+		verdict, stale := d.partition(t, "DROP", func(pod corev1.Pod) {
+			d.awaitEvent(t, "PeerFenced", pod.Name)
+			_, err := c.WaitPod(t.Context(), d.namespace, pod.Name, "not ready", timeouts.Rollout, func(now *corev1.Pod) bool { return !k8s.Ready(now) })
+			require.NoError(t, err)
+			status, _, err := d.command(t.Context(), "status")
+			require.NoError(t, err)
+			assert.Contains(t, status, "is fenced since")
+			t.Logf("shepherd status:\n%s", status)
+		})
+		verdict.RequireNoLostWrites(t)
+		assert.Less(t, stale, 10*time.Second)
+		d.awaitEvent(t, "FenceLifted")
+	})
+	t.Run("refused_connections", func(t *testing.T) {
+		_, stale := d.partition(t, "REJECT --reject-with tcp-reset", func(corev1.Pod) {})
+		assert.Less(t, stale, 10*time.Second, "the window in which writes can be lost")
+	})
+	t.Run("the_control_without_the_fence", func(t *testing.T) {
+		d.roll(t, probes, "fence: {enabled: false}")
+		verdict, stale := d.partition(t, "DROP", func(corev1.Pod) {})
+		assert.NotEmpty(t, verdict.Lost)
+		assert.Greater(t, stale, 10*time.Second)
+	})
+}
+
+// freezeSidecars takes all CPU time from the sidecars of a node for ten seconds.
+const freezeSidecars = `(pids=$(crictl ps --quiet --name shepherd-watch | xargs -n 1 crictl inspect --output go-template --template '{{.info.pid}}'); kill -STOP $pids; sleep 10; kill -CONT $pids)`
+
+// unfencedSince returns a check that no server was fenced after a time.
+func (d *deployment) unfencedSince(since time.Time) func(context.Context) error {
+	return func(ctx context.Context) error {
+		claims, err := d.cluster.CoreV1().PersistentVolumeClaims(d.namespace).List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return err
+		}
+		for _, claim := range claims.Items {
+			if report := kube.ParseIsolation(claim.Annotations[kube.AnnotationIsolation]); report.Fenced.After(since) {
+				return fmt.Errorf("the server of claim %s was fenced: %s", claim.Name, report)
+			}
+		}
+		return nil
+	}
+}
+
+// partition cuts pod 1 off from its peers for 50 seconds by a target of iptables, while one ledger writes through it and another
+// through pod 0. It returns the verdict of the first, and for how long the pod went on answering reads.
+func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev1.Pod)) (ledger.Verdict, time.Duration) {
+	t.Helper()
+	pods, name := d.Pods(t), strings.ReplaceAll(filepath.Base(t.Name()), "_", "-")
+	db := d.connect(t, d.keys["api-key"])
+	createCollection(t, db, ledger.Collection(name, 6, 2, 1))
+	d.awaitActive(t, name, 2)
+	through := func(ordinal int) *disruption {
+		only := map[string]string{"statefulset.kubernetes.io/pod-name": pods[ordinal].Name}
+		targets, err := d.cluster.Expose(t.Context(), d.namespace, fmt.Sprint(name, ordinal), only, false, 6334)
+		require.NoError(t, err)
+		l, err := ledger.Start(t.Context(), ledger.Config{
+			Targets: targets[6334], APIKey: d.keys["api-key"], Collection: name, Range: uint64(ordinal),
+			Writers: 12, Readers: 12, Rate: 2, PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: time.Second,
+		})
+		require.NoError(t, err)
+		t.Cleanup(func() { l.Stop() })
+		return &disruption{Ledger: l, d: d, collection: name, factor: 2}
+	}
+	majority, alone := through(0), through(1)
+	alone.requireWrites(t, "before")
+
+	rules := func(verb string) {
+		const both = "iptables --wait %[1]s FORWARD -p tcp -s %[2]s -d %[3]s -j %[4]s && iptables --wait %[1]s FORWARD -p tcp -s %[3]s -d %[2]s -j %[4]s"
+		script := fmt.Sprintf(both, verb, pods[1].Status.PodIP, pods[0].Status.PodIP+","+pods[2].Status.PodIP, target)
+		assert.NoError(t, d.cluster.OnNode(context.WithoutCancel(t.Context()), pods[1].Spec.NodeName, "sh", "-c", script))
+	}
+	rules("--insert")
+	cut, restore := time.Now(), sync.OnceFunc(func() { rules("--delete") })
+	defer restore()
+	meanwhile(pods[1])
+	<-time.After(time.Until(cut.Add(50 * time.Second)))
+	majority.requireWrites(t, "during")
+	// Later writes would hide the lost ones.
+	report := alone.Stop()
+	restore()
+	restored := time.Now()
+	majority.awaitWhole(t, 3)
+	whole := time.Since(restored)
+	majority.requireWrites(t, "after")
+	now := d.Pods(t)[1]
+	assert.Equal(t, pods[1].UID, now.UID)
+	assert.Equal(t, restarts(&pods[1]), restarts(&now), "no probe restarts a fenced server")
+
+	others, verdict := majority.Judge(t.Context(), d.peers(t)), alone.Judge(t.Context(), d.peers(t))
+	t.Logf("FIGURE %s: last read %.1f s and last write %.1f s after the cut, %d lost writes; whole %.0f s after its end; the majority: %s; %s",
+		name, report.Reads.Last.Sub(cut).Seconds(), report.Writes.Last.Sub(cut).Seconds(), len(verdict.Lost), whole.Seconds(), others.Report, others)
+	verdict.Lost = append(verdict.Lost, others.Lost...)
+	dropCollection(t, db, name)
+	return verdict, report.Reads.Last.Sub(cut)
+}
