@@ -142,7 +142,8 @@ func (f folder) restoreByScript(t *testing.T, target servers, name string, repli
 // complete and has every acknowledged write, or it fails and names the shard.
 func TestAClusterThatChanges(t *testing.T) {
 	t.Parallel()
-	store, source := startStore(t), startServers(t, 3, qdrantprocess.Options{})
+	// A recovery by snapshot could bring deleted points back into the source itself.
+	store, source := startStore(t), startServers(t, 3, qdrantprocess.Options{Env: []string{"QDRANT__STORAGE__SHARD_TRANSFER_METHOD=stream_records"}})
 	l := source.beginLedger(t)
 	// when returns the flag for a backup during whose first stream of a collection something happens.
 	when := func(collection string, happen func(peer *qdrantprocess.Server)) string {

@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
-	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -85,8 +84,8 @@ func TestRecoverMajorityWithAFencedSurvivor(t *testing.T) {
 	w := loseMajority(t)
 	w.Cluster.Server(0).Stop()
 	// The sidecar renews its report, however slowly the test runs.
-	w.API.PrependReactor("get", "persistentvolumeclaims", func(action k8stesting.Action) (bool, runtime.Object, error) {
-		object, err := w.API.Tracker().Get(action.GetResource(), action.GetNamespace(), action.(k8stesting.GetAction).GetName())
+	w.API.PrependReactor("get", "persistentvolumeclaims", func(action clienttesting.Action) (bool, runtime.Object, error) {
+		object, err := w.API.Tracker().Get(action.GetResource(), action.GetNamespace(), action.(clienttesting.GetAction).GetName())
 		if now := time.Now(); err == nil {
 			object.(*corev1.PersistentVolumeClaim).Annotations[kube.AnnotationIsolation] = kube.Isolation{Since: now, Renewed: now, Fenced: now}.String()
 		}

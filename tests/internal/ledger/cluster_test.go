@@ -36,7 +36,10 @@ func clusterOf(t *testing.T, ctx context.Context, replicationFactor, writeConsis
 	c := qdrantprocess.Start(t, 3, qdrantprocess.Options{APIKey: apiKey})
 	client := connect(t, c.Servers[0])
 	defer func() { _ = client.Close() }()
-	require.NoError(t, client.CreateCollection(ctx, ledger.Collection(collection, shards, replicationFactor, writeConsistency)))
+	// These tests are about lost writes. No shepherd runs that would repair the deleted points of a recovery, so the ledger only upserts.
+	request := ledger.Collection(collection, shards, replicationFactor, writeConsistency)
+	request.OptimizersConfig = nil
+	require.NoError(t, client.CreateCollection(ctx, request))
 	require.NoError(t, c.AwaitActive(ctx, collection, int(replicationFactor)))
 	return c
 }
@@ -44,7 +47,7 @@ func clusterOf(t *testing.T, ctx context.Context, replicationFactor, writeConsis
 func keep(t *testing.T, ctx context.Context, c *qdrantprocess.Cluster) *ledger.Ledger {
 	t.Helper()
 	l, err := ledger.Start(ctx, ledger.Config{
-		Targets: c.GRPC(), APIKey: apiKey, Collection: collection, PerTry: 2 * time.Second, Settle: 3 * time.Second,
+		Targets: c.GRPC(), APIKey: apiKey, Collection: collection, PerTry: 2 * time.Second, Settle: 3 * time.Second, UpsertsOnly: true,
 	})
 	require.NoError(t, err)
 	require.NoError(t, l.AwaitWrites(ctx, 300))
@@ -164,7 +167,7 @@ func TestAPeerThatIsCutOff(t *testing.T) {
 			c := clusterOf(t, ctx, test.copies, test.consistency)
 			alone, others := c.Servers[0], c.Servers[1:]
 			l, err := ledger.Start(ctx, ledger.Config{
-				Targets: []string{alone.GRPC()}, APIKey: apiKey, Collection: collection, Writers: 12,
+				Targets: []string{alone.GRPC()}, APIKey: apiKey, Collection: collection, Writers: 12, UpsertsOnly: true,
 				PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: 3 * time.Second,
 			})
 			require.NoError(t, err)

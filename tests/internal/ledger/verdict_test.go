@@ -198,7 +198,7 @@ func TestVerdictShowsAFewOfMany(t *testing.T) {
 
 	text := judge(writes, nil, nil).String()
 
-	assert.True(t, strings.HasPrefix(text, "100 lost writes, 0 values never sent"), text)
+	assert.True(t, strings.HasPrefix(text, "100 lost writes, 0 returned points, 0 values never sent"), text)
 	assert.Contains(t, text, "and 95 more")
 	assert.Len(t, strings.Split(text, "\n"), 7)
 }
