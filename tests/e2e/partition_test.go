@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -32,14 +33,17 @@ func TestPartitions(t *testing.T) {
 	// A liveness probe that fails would restart the container within a cut.
 	const probes = "probes: {liveness: {periodSeconds: 3, failureThreshold: 5}}"
 	d := installShepherd(t, c, probes)
+	createCollection(t, d.connect(t, d.keys["api-key"]), ledger.Collection("everywhere", 1, 3, 1))
+	d.awaitActive(t, "everywhere", 3)
 
 	t.Run("starved_pods_are_not_fenced", func(t *testing.T) {
-		var frozen sync.WaitGroup
-		for _, pod := range d.Pods(t)[1:] {
-			frozen.Go(func() { assert.NoError(t, c.OnNode(t.Context(), pod.Spec.NodeName, "bash", "-ec", freezeSidecars)) })
+		for _, signal := range []string{"STOP", "CONT"} {
+			for _, pod := range d.Pods(t)[1:] {
+				assert.NoError(t, c.Signal(t.Context(), d.namespace, pod.Name, "shepherd-watch", signal))
+			}
+			assert.NoError(t, k8s.Steady(t.Context(), 10*time.Second, "no fence", d.unfencedSince(time.Time{})))
 		}
-		frozen.Wait()
-		require.NoError(t, k8s.Steady(t.Context(), 10*time.Second, "no fence", d.unfencedSince(time.Time{})))
+		d.WaitReady(t, 3)
 	})
 	t.Run("dropped_packets", func(t *testing.T) {
 		verdict, stale := d.partition(t, "DROP", func(pod corev1.Pod) {
@@ -67,8 +71,28 @@ func TestPartitions(t *testing.T) {
 	})
 }
 
-// freezeSidecars takes all CPU time from the sidecars of a node for ten seconds.
-const freezeSidecars = `(pids=$(crictl ps --quiet --name shepherd-watch | xargs -n 1 crictl inspect --output go-template --template '{{.info.pid}}'); kill -STOP $pids; sleep 10; kill -CONT $pids)`
+// readLocally reads a collection of which each pod has a replica, so that a pod needs no peer to answer. The returned function stops
+// that, and returns the time of the last answer.
+func (d *deployment) readLocally(t *testing.T, pod int) (stop func() time.Time) {
+	t.Helper()
+	peer := d.peers(t)[pod].Client
+	ctx, cancel := context.WithCancel(t.Context())
+	var last time.Time
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for ; ctx.Err() == nil; <-time.After(200 * time.Millisecond) {
+			if _, err := peer.Scroll(ctx, "everywhere", clusterapi.ScrollRequest{Limit: 1}); err == nil {
+				last = time.Now()
+			}
+		}
+	})
+	return func() time.Time {
+		cancel()
+		reading.Wait()
+		require.NotZero(t, last, "no read was answered")
+		return last
+	}
+}
 
 // unfencedSince returns a check that no server was fenced after a time.
 func (d *deployment) unfencedSince(since time.Time) func(context.Context) error {
@@ -100,13 +124,13 @@ func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev
 		require.NoError(t, err)
 		l, err := ledger.Start(t.Context(), ledger.Config{
 			Targets: targets[6334], APIKey: d.keys["api-key"], Collection: name, Range: uint64(ordinal),
-			Writers: 12, Readers: 12, Rate: 2, PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: time.Second,
+			Writers: 12, Rate: 2, PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: time.Second,
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() { l.Stop() })
 		return &disruption{Ledger: l, d: d, collection: name, factor: 2}
 	}
-	majority, alone := through(0), through(1)
+	majority, alone, lastRead := through(0), through(1), d.readLocally(t, 1)
 	alone.requireWrites(t, "before")
 
 	rules := func(verb string) {
@@ -121,7 +145,7 @@ func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev
 	<-time.After(time.Until(cut.Add(50 * time.Second)))
 	majority.requireWrites(t, "during")
 	// Later writes would hide the lost ones.
-	report := alone.Stop()
+	report, stale := alone.Stop(), lastRead().Sub(cut)
 	restore()
 	restored := time.Now()
 	majority.awaitWhole(t, 3)
@@ -133,8 +157,8 @@ func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev
 
 	others, verdict := majority.Judge(t.Context(), d.peers(t)), alone.Judge(t.Context(), d.peers(t))
 	t.Logf("FIGURE %s: last read %.1f s and last write %.1f s after the cut, %d lost writes; whole %.0f s after its end; the majority: %s; %s",
-		name, report.Reads.Last.Sub(cut).Seconds(), report.Writes.Last.Sub(cut).Seconds(), len(verdict.Lost), whole.Seconds(), others.Report, others)
+		name, stale.Seconds(), report.Writes.Last.Sub(cut).Seconds(), len(verdict.Lost), whole.Seconds(), others.Report, others)
 	verdict.Lost = append(verdict.Lost, others.Lost...)
 	dropCollection(t, db, name)
-	return verdict, report.Reads.Last.Sub(cut)
+	return verdict, stale
 }

@@ -146,7 +146,8 @@ func (t Transfer) repairable() bool { return t.From != 0 && t.Method != "" && !t
 // back to may take only a second, and tend has to see it.
 func (s State) Recovering(p topology.Picture) bool {
 	return slices.ContainsFunc(s.Transfers, func(t Transfer) bool {
-		return t.Stage == plan.Copying && t.Method == "" && p.At.Sub(t.Since) < recoveringFor
+		receiver, _ := p.Member(t.To)
+		return t.Stage == plan.Copying && t.Method == "" && min(p.At.Sub(t.Since), p.At.Sub(receiver.Started)) < recoveringFor
 	})
 }
 

@@ -199,21 +199,26 @@ iptables --wait %s $chain $direction %s --jump DROP; done; done`, verb, strings.
 // Kill sends SIGKILL to the first process of a container from the node. Inside the container the kernel protects
 // process 1 from it.
 func (c *Cluster) Kill(ctx context.Context, namespace, pod, container string) error {
+	return c.Signal(ctx, namespace, pod, container, "KILL")
+}
+
+// Signal is Kill with any signal, such as STOP.
+func (c *Cluster) Signal(ctx context.Context, namespace, pod, container, signal string) error {
 	if c.provider == nil {
 		return errNoEngine
 	}
 	found, err := c.CoreV1().Pods(namespace).Get(ctx, pod, metav1.GetOptions{})
 	if err != nil {
-		return fmt.Errorf("killing pod %s/%s: %w", namespace, pod, err)
+		return fmt.Errorf("signaling pod %s/%s: %w", namespace, pod, err)
 	}
 	id := containerID(found, container)
 	if id == "" {
-		return fmt.Errorf("killing pod %s/%s: container %s does not run", namespace, pod, container)
+		return fmt.Errorf("signaling pod %s/%s: container %s does not run", namespace, pod, container)
 	}
 	// ctr, not crictl: kind itself needs it on every node.
 	tasks, err := c.docker(ctx, "exec", found.Spec.NodeName, "ctr", "--namespace=k8s.io", "tasks", "ls")
 	if err != nil {
-		return fmt.Errorf("killing pod %s/%s: %w", namespace, pod, err)
+		return fmt.Errorf("signaling pod %s/%s: %w", namespace, pod, err)
 	}
 	pid := ""
 	for line := range strings.Lines(tasks) { // TASK PID STATUS
@@ -222,10 +227,10 @@ func (c *Cluster) Kill(ctx context.Context, namespace, pod, container string) er
 		}
 	}
 	if pid == "" {
-		return fmt.Errorf("killing pod %s/%s: node %s has no task for container %s", namespace, pod, found.Spec.NodeName, id)
+		return fmt.Errorf("signaling pod %s/%s: node %s has no task for container %s", namespace, pod, found.Spec.NodeName, id)
 	}
-	if _, err := c.docker(ctx, "exec", found.Spec.NodeName, "kill", "-KILL", pid); err != nil {
-		return fmt.Errorf("killing pod %s/%s: %w", namespace, pod, err)
+	if _, err := c.docker(ctx, "exec", found.Spec.NodeName, "kill", "-"+signal, pid); err != nil {
+		return fmt.Errorf("signaling pod %s/%s: %w", namespace, pod, err)
 	}
 	return nil
 }
