@@ -19,6 +19,8 @@ services:
       - bash
       - -c
       - >-
+        for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY;
+        do [[ $${!key} =~ [^[:space:]](.*[^[:space:]])? ]] && export "$$key=$${BASH_REMATCH[0]}"; done;
         case "$$QDRANT__SERVICE__API_KEY" in
         'not set') unset QDRANT__SERVICE__API_KEY ;;
         '') echo 'not starting: QDRANT_API_KEY is empty. Remove the variable for a server without a key' >&2; exit 1 ;;

@@ -139,7 +139,7 @@ collection:
   # -- Quantization of new collections, in Qdrant's configuration syntax: `{scalar: {type: int8, quantile: 0.99,
   # always_ram: true}}`. Both supported versions understand `always_ram: true`. The newer `memory: pinned` means the
   # same, and 1.18 ignores it.
-  # @type: object
+  # @type: quantization
   quantization: {}
 
 # -- Limits that each new collection enforces on requests. They apply only if `enabled` is true.
@@ -463,6 +463,7 @@ optimizers:
 performance:
   # -- Search threads. 0: chosen from the number of CPUs, which is best in most cases.
   # @min: 0
+  # @max: 4096
   maxSearchThreads: 0
   # -- CPUs for optimizers. 0: leave one CPU or more to searches. Negative: all CPUs but this many. Positive: this many.
   optimizerCpuBudget: 0
@@ -523,6 +524,7 @@ server:
   maxRequestSizeMb: 32
   # -- Threads that serve requests. 0: the number of CPUs minus one.
   # @min: 0
+  # @max: 512
   maxWorkers: 0
   # -- Allow requests from browsers on other origins (CORS).
   cors: false
@@ -563,7 +565,7 @@ audit:
 # -- Any other Qdrant setting, in Qdrant's configuration syntax. It is merged over the settings above.
 # The server silently ignores keys that it does not know. To check what is in effect, use `kubectl port-forward` and
 # `GET /telemetry?details_level=10`.
-# @type: object
+# @type: serverConfig
 config: {}
 
 ##@ Storage
@@ -694,9 +696,8 @@ storageClass:
 
 ##@ Backup
 
-# -- Backups to an object store with the API of S3. They need shepherd. Each of the four Jobs (backup, prune, verify,
-# restore) has a Secret with the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, so that each has only its own
-# rights.
+# -- Backups to an object store with the API of S3. They need shepherd. The Jobs (backup, prune, verify, restore)
+# read AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from a Secret: each from its own, or all from `sharedSecret`.
 backup:
   # -- Create the CronJobs.
   enabled: false
@@ -719,6 +720,18 @@ backup:
   # -- Recovery time objective: an alert fires if a verification takes longer.
   # @type: duration
   rto: 1h
+  # -- Collections that are not backed up. `*` stands for any text.
+  # @type: []string
+  # @pattern: ^[^,"]+$
+  exclude: []
+  # -- Other clusters whose backups under the same prefix this one may continue and prune, for example the one that it was
+  # restored from. `shepherd backups` lists them.
+  # @type: []string
+  # @pattern: ^[0-9a-f]{16}$
+  takeOver: []
+  # -- One Secret for all Jobs, instead of each `existingSecret`. The verify Job can then run in the release's namespace.
+  # @type: name|null
+  sharedSecret: null
   # -- Secret of the backup Job. Shepherd's Deployment uses its access key too, to list the backups.
   # @type: name
   existingSecret: qdrant-backup
@@ -730,7 +743,7 @@ backup:
     # -- Name of the bucket, which must exist.
     # @type: name|null
     bucket: null
-    # -- Folder in the bucket. No other release may write there.
+    # -- Folder in the bucket. Give each cluster its own.
     # @type: string|null
     # @pattern: ^[A-Za-z0-9_][A-Za-z0-9_./-]*$
     # @default: `<namespace>/<fullname>`
@@ -739,11 +752,15 @@ backup:
     # @type: string|null
     # @pattern: ^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?$
     endpoint: null
-    # -- Region of the bucket. null: the store is asked.
+    # -- Region of the bucket. null: the store is asked, Amazon first in AWS_REGION.
     # @type: name|null
     region: null
-    # -- Put the bucket into the path of requests, not into the host name.
+    # -- Put the bucket into the path of requests, not into the host name. false: the endpoint decides.
     pathStyle: false
+    # -- Put the bucket into the host name. false: only for Amazon, Google and Alibaba.
+    virtualHostedStyle: false
+    # -- Without `endpoint`, use Amazon's hosts for IPv4 and IPv6. The private DNS of an interface endpoint may lack them.
+    dualStack: true
     # -- Private certificate authorities of the store, as PEM.
     # @type: string|null
     ca: null
@@ -775,7 +792,7 @@ backup:
   # @min: 1
   # @max: 64
   parallel: 2
-  # -- Size of the parts of an upload, 5Mi to 5Gi. A shard can have 10,000 parts.
+  # -- Least size of the parts of an upload, 5Mi to 5Gi. It is raised until 10,000 parts hold a shard that fills its volume.
   # @type: size
   partSize: 16Mi
   # -- Bytes a second that a backup reads, such as 50Mi. Optimizers of a shard wait while it is read. null: unlimited.
@@ -786,9 +803,9 @@ backup:
     # -- Requests.
     # @type: amounts
     requests: {cpu: 100m, memory: 256Mi}
-    # -- Limits.
-    # @type: amounts
-    limits: {memory: 512Mi}
+    # -- Limits. `memory: auto` follows from `parallel` and the size of the parts, and is at least 512Mi.
+    # @type: autoAmounts
+    limits: {memory: auto}
   # -- Which backups stay. One rule is enough. The newest backup and the newest verified one always stay.
   retention:
     # -- Keep all backups of this age or less.
@@ -824,7 +841,8 @@ backup:
   verify:
     # -- Create the CronJob.
     enabled: false
-    # -- Its namespace, which must exist. It is not that of the release, which must not be able to read old backups.
+    # -- Its namespace, which must exist. Without `sharedSecret` it is not that of the release, which must not be able to
+    # read old backups.
     # @type: string|null
     # @pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
     namespace: null
@@ -881,6 +899,10 @@ volumeSnapshots:
   # the driver to cut the volumes.
   # @type: duration
   patience: 30m
+  # -- Time after which a set that is not ready to use is deleted, and its Job fails.
+  # @type: duration|null
+  # @default: nine tenths of the interval of `schedule`
+  readyWithin: null
   # -- Recovery point objective: how old the newest set may be. After that an alert fires, and nothing is pruned. It must hold
   # the interval of the schedule and the time until a set is ready to use. A Job that takes longer is ended.
   # @type: duration
@@ -993,7 +1015,7 @@ proxy:
     repository: docker.io/nginxinc/nginx-unprivileged
     # -- Tag.
     # @pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9_.]{0,127}$
-    tag: 1.30.0
+    tag: 1.30.6
     # -- Digest (`sha256:…`). It takes precedence over the tag and pins the exact image.
     # @type: string|null
     # @pattern: ^sha256:[0-9a-f]{64}$
@@ -1014,10 +1036,10 @@ proxy:
   limits:
     # -- Requests per second from one address.
     # @min: 1
-    requestsPerSecond: 200
+    requestsPerSecond: 2000
     # -- Requests above the limit that are still served at once.
     # @min: 0
-    burst: 400
+    burst: 4000
     # -- Requests from one address that are under way at the same time.
     # @min: 1
     connections: 200
@@ -1055,7 +1077,7 @@ ingress:
   # -- Ingress class.
   # @type: name|null
   className: null
-  # -- Annotations.
+  # -- Annotations. Raise the controller's limit on bodies for uploads: `nginx.ingress.kubernetes.io/proxy-body-size: 32m`.
   # @type: annotations
   annotations: {}
   # -- Hosts: `- host: q.example.org`, `paths: [{path: /, pathType: Prefix, port: http}]`. `port` is http or grpc.
@@ -1065,6 +1087,23 @@ ingress:
   # -- TLS: `- secretName: …`, `hosts: […]`.
   # @type: []object
   tls: []
+  # -- A second Ingress, `<fullname>-grpc`. Controllers choose the protocol of a whole Ingress by its annotations.
+  grpc:
+    # -- Create the Ingress. It does not need `ingress.enabled`.
+    enabled: false
+    # -- Ingress class.
+    # @type: name|null
+    # @default: ingress.className
+    className: null
+    # -- Annotations, such as `nginx.ingress.kubernetes.io/backend-protocol: GRPC` (with TLS behind it, `GRPCS`).
+    # @type: annotations
+    annotations: {}
+    # -- Hosts, as in `ingress.hosts`. The default `port` is grpc.
+    # @type: []object
+    hosts: []
+    # -- TLS, as in `ingress.tls`. Most controllers serve gRPC only with it.
+    # @type: []object
+    tls: []
 
 # -- Routes of the Gateway API.
 gateway:
@@ -1094,6 +1133,27 @@ gateway:
     # -- Annotations.
     # @type: annotations
     annotations: {}
+  # -- A BackendTLSPolicy (Gateway API 1.4). A route needs it if its backend accepts only TLS: with `tls.mode: strict`, or
+  # behind the proxy with `proxy.tls`.
+  backendTLSPolicy:
+    # -- Create the BackendTLSPolicy.
+    enabled: false
+    # -- ConfigMap with the CA in its entry `ca.crt`.
+    # @type: name|null
+    # @default: shepherd's `<fullname>-trust`; for the proxy, the system's CAs
+    caConfigMap: null
+    # -- Name that the backend's certificate must have. The proxy needs it.
+    # @type: name|null
+    # @default: that of the Service
+    hostname: null
+
+# -- Service mesh (docs/operations/service-mesh.md).
+mesh:
+  # -- Add all pods to this mesh with native sidecars, declare the protocols of the ports, and exclude those that need direct
+  # connections. With istio, also create DestinationRules with consistent-hash affinity.
+  # @type: string|null
+  # @enum: istio, linkerd
+  provider: null
 
 ##@ Security
 

@@ -1,6 +1,7 @@
 package vector
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -45,6 +46,7 @@ func (c *Config) completeKey() error {
 		return nil
 	}
 	// The classic one is the line break at the end of a file.
+	c.APIKey = cmp.Or(strings.TrimRight(c.APIKey, "\r\n"), c.APIKey) // as a Secret has it that was made with echo
 	if err := checkAPIKey(c.APIKey); err != nil {
 		return fmt.Errorf("APIKey %w", err)
 	}

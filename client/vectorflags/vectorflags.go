@@ -4,6 +4,7 @@ package vectorflags
 import (
 	"io"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -54,7 +55,7 @@ func (c *Connection) Config(env func(string) string, log io.Writer) (vector.Conf
 		return fail(commandline.Usage("--timeout: %s is not positive", c.timeout))
 	}
 	config := vector.Config{
-		Target: c.Target, Timeout: c.timeout, APIKey: env("QDRANT_API_KEY"),
+		Target: c.Target, Timeout: c.timeout, APIKey: strings.TrimSpace(env("QDRANT_API_KEY")),
 		Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: level})),
 	}
 	if c.keyFile != "" {

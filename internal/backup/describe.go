@@ -21,10 +21,12 @@ type source struct {
 	catalog.Collection
 	// uuid tells it from an earlier collection of the same name. A single server has none.
 	uuid string
+	// failure says why it cannot be copied.
+	failure error
 }
 
-// describe reads all collections, and the newest version among the servers.
-func (c Cluster) describe(ctx context.Context) (sources []source, server string, err error) {
+// describe reads the wanted collections, and the newest version among the servers.
+func (c Cluster) describe(ctx context.Context, wanted func(name string) bool) (sources []source, server string, err error) {
 	var state clusterapi.State
 	var aliases map[string]string
 	var configs map[string]object
@@ -50,29 +52,19 @@ func (c Cluster) describe(ctx context.Context) (sources []source, server string,
 		byCollection[aliases[alias]] = append(byCollection[aliases[alias]], alias)
 	}
 	for _, collection := range state.Collections {
-		config := configs[collection.Name]
-		if found := markOf(config); found.unfinished() {
-			return nil, "", fmt.Errorf("collection %s is an unfinished restore of backup %s: continue that restore, or end it with restore --abort", collection.Name, found.Backup)
+		if !wanted(collection.Name) {
+			continue
 		}
-		delete(config.Child("metadata"), markField)
-		if collection.Resharding {
-			return nil, "", fmt.Errorf("collection %s is being resharded: wait until that has ended", collection.Name)
-		}
-		err := c.atLeader(ctx, func(ctx context.Context, m members) error {
-			s, err := describeCollection(ctx, m, collection, config)
-			if s.Aliases = byCollection[s.Name]; err == nil {
-				sources = append(sources, s)
-			}
-			if errors.Is(err, errGone) {
-				return nil
-			}
+		var s source
+		err := c.atLeader(ctx, func(ctx context.Context, m members) (err error) {
+			s, err = describeCollection(ctx, m, collection, configs[collection.Name])
 			return err
 		})
-		if err != nil {
-			return nil, "", err
+		if s.Name, s.Aliases, s.failure = collection.Name, byCollection[collection.Name], err; !errors.Is(err, errGone) {
+			sources = append(sources, s)
 		}
 	}
-	return sources, server, nil
+	return sources, server, context.Cause(ctx)
 }
 
 // readConfigs returns the configuration of each collection exactly. The description of a collection may come from another
@@ -87,9 +79,16 @@ func readConfigs(ctx context.Context, peer *clusterapi.Client) (map[string]objec
 
 func describeCollection(ctx context.Context, m members, state clusterapi.CollectionState, config object) (s source, err error) {
 	s.Name, s.uuid = state.Name, state.UUID
+	if found := markOf(config); found.unfinished() {
+		return s, refuse("it is an unfinished restore of backup %s: continue that restore, or end it with restore --abort", found.Backup)
+	}
+	delete(config.Child("metadata"), markField)
+	if state.Resharding {
+		return s, refuse("it is being resharded: wait until that has ended")
+	}
 	keys, err := m.leader.ShardKeys(ctx, s.Name)
 	if hasStatus(err, http.StatusNotFound) {
-		return s, errGone
+		return s, refusal{errGone}
 	}
 	if err != nil {
 		return s, err

@@ -70,10 +70,16 @@ func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica)
 	case !before.settled:
 		return nil, fmt.Errorf("%s has a replica that is not Active, or a transfer: see shepherd status", at)
 	}
-	if err := j.send(ctx, p, s, at, before); err != nil {
+	at.peer = slices.Collect(maps.Values(before.active))[0]
+	err = j.send(ctx, p, s, at, before)
+	if p.scratch && rejected(err) && loadsSnapshots(ctx, at.peer) {
+		if err = j.send(ctx, p, s, at, before); rejected(err) {
+			return nil, refusal{archive.Damaged("%s is damaged, because a working server cannot load it: %w", at, err)}
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
-	at.peer = slices.Collect(maps.Values(before.active))[0]
 	removed, err := j.removeDeleted(ctx, p, s, at)
 	if err != nil {
 		return nil, err

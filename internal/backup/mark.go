@@ -64,17 +64,17 @@ func (c Cluster) update(ctx context.Context, collection string, request object) 
 
 // discard deletes a collection if it is an unfinished restore.
 func (c Cluster) discard(ctx context.Context, collection string) error {
-	_, err := c.Abort(ctx, func(name string) bool { return name == collection })
+	_, err := c.Abort(ctx, func(name, _ string) bool { return name == collection })
 	return err
 }
 
 // Abort deletes those of the collections that a restore has begun and not finished which the caller chooses, and returns
 // their names.
-func (c Cluster) Abort(ctx context.Context, chosen func(name string) bool) (names []string, err error) {
+func (c Cluster) Abort(ctx context.Context, chosen func(name, inBackup string) bool) (names []string, err error) {
 	err = c.atLeader(ctx, func(ctx context.Context, m members) error {
 		marks, err := readMarks(ctx, m.leader)
 		for _, name := range slices.Sorted(maps.Keys(marks)) {
-			if err == nil && marks[name].unfinished() && chosen(name) {
+			if err == nil && marks[name].unfinished() && chosen(name, marks[name].Collection) {
 				if err = m.leader.DeleteCollection(ctx, name); err == nil {
 					names = append(names, name)
 				}

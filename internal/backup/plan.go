@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,12 +18,15 @@ import (
 
 // RestoreOptions say what to restore, and how.
 type RestoreOptions struct {
-	// ID names the backup. Without it, it is the newest one that ended before At; a zero At means now.
+	// ID names the backup. Without it, it is the newest usable one that ended before At; a zero At means now.
 	ID         catalog.ID
 	At         time.Time
 	Identities archive.Identities
 	// Collections are names in the backup; none means all.
 	Collections []string
+	Exclude     Patterns
+	// Cluster is the source of the backup. Without it, the backups of the destination come first.
+	Cluster string
 	// As is the new name, in which * stands for the old one; empty means the old name.
 	As string
 	// Alias is a further alias for the one collection. With SwitchAliases, aliases that exist are pointed to the
@@ -43,12 +47,16 @@ type RestoreOptions struct {
 type Plan struct {
 	Backup      catalog.Backup
 	Collections []Target
-	// Aliases are set at the end. Kept are aliases of the backup that keep pointing elsewhere.
+	// Aliases are set when their collection is complete, or with SwitchAliases when all are. Kept are aliases of the backup that keep pointing elsewhere.
 	Aliases map[string]string
 	Kept    []string
+	// Notes are warnings about the choice of the backup, and about what the restore leaves to do.
+	Notes []string
 
-	options      RestoreOptions
-	server       string
+	options RestoreOptions
+	server  string
+	// scratch is true in a verification.
+	scratch      bool
 	fingerprints catalog.Fingerprints
 }
 
@@ -58,6 +66,8 @@ type Target struct {
 	As string
 	// mark is what an earlier run of the same restore has left, or the mark to begin with.
 	mark mark
+	// damage names an object of it that is missing.
+	damage error
 }
 
 // Size returns the points and the bytes of one replica of the collection.
@@ -81,6 +91,7 @@ func (t Target) Done() int { return len(t.mark.Done) }
 
 // destination is what a plan has to know about the cluster.
 type destination struct {
+	identity string
 	peers    int
 	single   bool
 	versions []string
@@ -89,20 +100,38 @@ type destination struct {
 	aliases     map[string]string
 }
 
-// choose returns the backup that the options mean.
-func (o RestoreOptions) choose(list catalog.Backups) (catalog.Backup, error) {
-	b, found := list.Newest(func(b catalog.Backup) bool {
-		return b.ID == o.ID || o.ID == "" && (o.At.IsZero() || !cmp.Or(b.Ended, b.Started).After(o.At))
-	})
-	switch {
-	case o.ID != "" && !found:
-		return b, fmt.Errorf("there is no backup %s: shepherd backups lists them", o.ID)
-	case len(list) == 0:
-		return b, errors.New("there is no backup: check the bucket and the prefix")
-	case !found:
-		return b, fmt.Errorf("there is no such backup: they go from %s to %s, and shepherd backups lists them", list[0].ID, list[len(list)-1].ID)
+func (o RestoreOptions) wants(collection string) bool {
+	return (len(o.Collections) == 0 || slices.Contains(o.Collections, collection)) && !o.Exclude.Match(collection)
+}
+
+func (o RestoreOptions) newName(collection string) string {
+	return strings.ReplaceAll(cmp.Or(o.As, "*"), "*", collection)
+}
+
+// Concerns reports whether the options mean a collection that has a name in the cluster, and another in the backup.
+func (o RestoreOptions) Concerns(name, inBackup string) bool {
+	if o.As == "" {
+		return o.wants(name)
 	}
-	return b, nil
+	return o.wants(inBackup) && o.newName(inBackup) == name
+}
+
+// lacking returns the wanted collections that a partial backup lacks.
+func (o RestoreOptions) lacking(contents catalog.Contents) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(contents.Failed)) {
+		if o.wants(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Damage returns why some collections cannot be restored, or nil.
+func (p Plan) Damage() (err error) {
+	for _, t := range p.Collections {
+		err = errors.Join(err, t.damage)
+	}
+	return err
 }
 
 // plan returns all reasons against a restore at once.
@@ -115,15 +144,24 @@ func (o RestoreOptions) plan(b catalog.Backup, contents catalog.Contents, to des
 		}
 	}
 	for _, c := range contents.Collections {
-		if len(o.Collections) > 0 && !slices.Contains(o.Collections, c.Name) {
+		if !o.wants(c.Name) {
 			continue
 		}
-		t := Target{Collection: withFactor(creatable(c), o.ReplicationFactor), As: strings.ReplaceAll(cmp.Or(o.As, "*"), "*", c.Name)}
+		t := Target{Collection: withFactor(creatable(c), o.ReplicationFactor), As: o.newName(c.Name)}
 		t.mark.restore = restore{Backup: b.ID, Collection: c.Name, Factor: o.ReplicationFactor}
 		if found := to.collections[t.As]; found.restore == t.mark.restore {
 			t.mark = found
 		}
+		if had := (Target{Collection: withFactor(c, 0)}).Replicas(); t.Replicas() < had {
+			p.Notes = append(p.Notes, fmt.Sprintf("collection %s had %d replicas: raise its replication_factor and write_consistency_factor again when you have the peers", t.As, had))
+		}
 		p.Collections, wrong = append(p.Collections, t), append(wrong, to.refuses(t))
+	}
+	if len(p.Collections) == 0 && len(o.Exclude) > 0 {
+		wrong = append(wrong, errors.New("--exclude leaves no collection"))
+	}
+	if lacks := o.lacking(contents); lacks != nil {
+		p.Notes = append(p.Notes, fmt.Sprintf("the backup is partial: restore %v from an earlier one", lacks))
 	}
 	if len(p.Collections) > 1 && (o.Alias != "" || o.As != "" && !strings.Contains(o.As, "*")) {
 		wrong = append(wrong, errors.New("--alias, and --as without a *, are for one collection: name it with --collections"))
@@ -138,7 +176,7 @@ func (d destination) refuses(t Target) error {
 	case exists && found.restore != t.mark.restore && found.unfinished():
 		return fmt.Errorf("collection %s is an unfinished restore of backup %s: repeat that restore with the same options, or delete the collection with --abort", t.As, found.Backup)
 	case exists && found.restore != t.mark.restore:
-		return fmt.Errorf("collection %s exists: restore beside it with --as, or delete it", t.As)
+		return fmt.Errorf("collection %s exists: restore beside it with --as, leave it out with --exclude, or delete it", t.As)
 	case d.aliases[t.As] != "":
 		return fmt.Errorf("%s is an alias of collection %s: choose another name with --as", t.As, d.aliases[t.As])
 	case t.Replicas() > d.peers:

@@ -26,7 +26,9 @@ type Job struct {
 type Progress struct {
 	// Shards is how many there are, Done how many are finished. Bytes counts those of snapshots, also of failed attempts.
 	Shards, Done, Bytes atomic.Int64
-	limiter             *rate.Limiter
+	// Cluster is the identity of the source, once a backup has read it.
+	Cluster atomic.Pointer[string]
+	limiter *rate.Limiter
 }
 
 // burst is at least the size of any write of package archive.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type PruneOptions struct {
 	// AcceptShrink names a backup that rightly has much less data than those before it.
 	AcceptShrink catalog.ID
 	DryRun       bool
+	// Clusters limits the prune to the backups of a cluster, and of those that it has taken over. nil means all, each separately.
+	Clusters []string
 }
 
 // Pruned is the result of Prune.
@@ -29,11 +32,13 @@ type Pruned struct {
 	Kept int
 	// Locked have expired, but object lock still protects them.
 	Deleted, Locked []catalog.ID
+	// Notes name the damaged backups, and the clusters whose backups were left alone.
+	Notes []string
 }
 
 // Prune deletes the backups that have expired, and what failed backups have left.
 func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (p Pruned, err error) {
-	backups, unfinished, err := inventory(ctx, c)
+	backups, abandoned, err := o.inventory(ctx, c)
 	if err != nil {
 		return p, &retention.Doubt{Rule: "listing", Text: err.Error()}
 	}
@@ -48,19 +53,10 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (p Pruned, er
 			}
 		}
 	}
-	expired, err := o.Policy.Expired(backups, time.Now(), c.Store.Skew())
-	// Without any manifest, the objects may be all that is left.
-	if err != nil || len(backups) == 0 {
-		return p, err
-	}
-	p.Kept = len(backups) - len(expired)
-	doomed := slices.DeleteFunc(unfinished, func(id catalog.ID) bool { return time.Since(id.Time()) < keepUnfinished })
-	for _, id := range expired {
-		doomed = append(doomed, catalog.ID(id))
-	}
+	doomed, p, doubt := o.decide(backups, abandoned, time.Now(), c.Store.Skew())
 	if o.DryRun {
 		p.Deleted = doomed
-		return p, nil
+		return p, doubt
 	}
 	for _, id := range doomed {
 		switch err := c.Delete(ctx, id); {
@@ -72,28 +68,68 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (p Pruned, er
 			p.Deleted = append(p.Deleted, id)
 		}
 	}
-	return p, nil
+	return p, doubt
 }
 
-// inventory lists the backups. One that has lost objects has a problem, whatever its last verification said.
-func inventory(ctx context.Context, c catalog.Catalog) (backups []retention.Backup, unfinished []catalog.ID, err error) {
-	if unfinished, err = c.Abandoned(ctx); err != nil {
+// decide returns the backups to delete. A doubt about one cluster does not keep those of another.
+func (o PruneOptions) decide(backups []retention.Backup, abandoned map[catalog.ID]catalog.Run, now time.Time, skew time.Duration) (doomed []catalog.ID, p Pruned, doubt error) {
+	expired, doubts := o.Policy.ExpiredByCluster(backups, now, skew)
+	expired = slices.DeleteFunc(expired, func(b retention.Backup) bool { return !o.covers(b.Cluster) })
+	counts, latest := map[string]int{}, ""
+	for _, b := range backups {
+		if counts[b.Cluster]++; !o.covers(b.Cluster) {
+			continue
+		}
+		latest = cmp.Or(b.Cluster, latest)
+		if b.Problem != "" {
+			p.Notes = append(p.Notes, fmt.Sprintf("backup %s has a problem (%s)", b.ID, b.Problem))
+		}
+	}
+	// Only the doubt about the cluster with the newest backup is an error: that about a deleted cluster would never end.
+	doubt = doubts[latest]
+	for _, cluster := range slices.Sorted(maps.Keys(counts)) {
+		if !o.covers(cluster) {
+			p.Notes = append(p.Notes, fmt.Sprintf("%d are of cluster %s, and stay without --take-over (backup.takeOver)", counts[cluster], cluster))
+		} else if cluster != latest && doubts[cluster] != nil {
+			p.Notes = append(p.Notes, fmt.Sprintf("of cluster %s, %s", cmp.Or(cluster, "-"), doubts[cluster]))
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(abandoned)) {
+		// Without any manifest, the objects may be all that is left of a cluster.
+		cluster := cmp.Or(o.owner(abandoned[id].Cluster), latest)
+		if o.covers(cluster) && counts[cluster] > 0 && doubts[cluster] == nil && now.Sub(id.Time()) >= keepUnfinished {
+			doomed = append(doomed, id)
+		}
+	}
+	for _, b := range expired {
+		doomed = append(doomed, catalog.ID(b.ID))
+	}
+	p.Kept = len(backups) - len(expired)
+	return doomed, p, doubt
+}
+
+func (o PruneOptions) covers(cluster string) bool {
+	return o.Clusters == nil || cluster == "" || slices.Contains(o.Clusters, cluster)
+}
+
+// owner returns one name for a cluster and those that it has taken over.
+func (o PruneOptions) owner(cluster string) string {
+	if cluster != "" && slices.Contains(o.Clusters, cluster) {
+		return cmp.Or(o.Clusters...)
+	}
+	return cluster
+}
+
+func (o PruneOptions) inventory(ctx context.Context, c catalog.Catalog) (backups []retention.Backup, abandoned map[catalog.ID]catalog.Run, err error) {
+	if abandoned, err = c.Abandoned(ctx); err != nil {
 		return nil, nil, err
 	}
 	list, err := c.List(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
 	for _, b := range list {
-		sizes, err := c.Sizes(ctx, b.ID)
-		if err != nil {
-			return nil, nil, err
-		}
-		one := retention.Backup{ID: string(b.ID), At: b.Started, Points: b.Points, Problem: b.Problem(), Verified: b.Fingerprinted, Accepted: b.Accepted, Unknown: b.Invalid != ""}
-		if sum(slices.Collect(maps.Values(sizes))) < b.Stored+b.Contents.Stored {
-			one.Problem = "objects are missing"
-		}
-		backups = append(backups, one)
+		backups = append(backups, retention.Backup{
+			ID: string(b.ID), At: b.Started, Points: b.Points, Problem: b.Problem(), Verified: b.Fingerprinted, Accepted: b.Accepted,
+			Unknown: b.Invalid != "", Partial: b.Failed > 0, Cluster: o.owner(b.Cluster),
+		})
 	}
-	return backups, unfinished, nil
+	return backups, abandoned, err
 }

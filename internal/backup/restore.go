@@ -13,44 +13,39 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 )
 
 // Plan checks whether a restore can work, and changes nothing.
 func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
-	b, err := j.find(ctx, o)
+	list, err := j.candidates(ctx, o)
 	if err != nil {
 		return Plan{}, err
 	}
-	if o.ID == "" && b.Problem() != "" {
-		return Plan{}, fmt.Errorf("backup %s has a problem (%s): name another one with --backup, or this one to try it", b.ID, b.Problem())
-	}
-	p, err := j.plan(ctx, b, o)
+	to, err := j.Cluster.destination(ctx)
 	if err != nil {
+		return Plan{}, err
+	}
+	list, notes := ofOneCluster(list, to.identity)
+	b, skipped := j.newestUsable(ctx, list, o)
+	if v := b.Verification; v != nil && v.Inconclusive {
+		notes = append(notes, "the verification of this backup was inconclusive: prefer a verified one, with --backup")
+	}
+	p, err := j.plan(ctx, b, o, to)
+	p.Notes = slices.Concat(notes, skipped, p.Notes)
+	switch {
+	case o.ID == "" && b.Problem() != "":
+		return Plan{}, errors.Join(fmt.Errorf("backup %s has a problem (%s): name another one with --backup, or this one to try it", b.ID, b.Problem()), p.Damage())
+	case err != nil:
 		return p, fmt.Errorf("backup %s cannot be restored: %w", b.ID, err)
 	}
 	return p, nil
 }
 
-func (j Job) find(ctx context.Context, o RestoreOptions) (catalog.Backup, error) {
-	list, err := j.Catalog.ListOnly(ctx, o.ID)
-	if err != nil {
-		return catalog.Backup{}, err
-	}
-	b, err := o.choose(list)
-	if err != nil {
-		return b, fmt.Errorf("%s: %w", j.Catalog.Store, err)
-	}
-	return b, nil
-}
-
-func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions) (Plan, error) {
+func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions, to destination) (Plan, error) {
 	contents, err := j.Catalog.Contents(ctx, b, o.Identities)
-	if err != nil {
-		return Plan{}, err
-	}
-	to, err := j.Cluster.destination(ctx)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -61,13 +56,16 @@ func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions) (Plan
 	if p.fingerprints, err = j.Catalog.Fingerprints(ctx, b); err != nil && !o.AcceptDifferences {
 		return p, err
 	}
-	var chosen []catalog.Collection
-	for _, t := range p.Collections {
-		chosen = append(chosen, t.Collection)
+	sizes, err := j.Catalog.Sizes(ctx, b.ID)
+	if err != nil {
+		return p, err
+	}
+	for i, t := range p.Collections {
+		p.Collections[i].damage = j.Catalog.CheckObjects(sizes, t.Collection)
 		j.Progress.Shards.Add(int64(len(t.Shards)))
 		j.Progress.Done.Add(int64(t.Done()))
 	}
-	return p, j.Catalog.CheckObjects(ctx, b.ID, chosen)
+	return p, nil
 }
 
 func (c Cluster) destination(ctx context.Context) (d destination, err error) {
@@ -79,6 +77,9 @@ func (c Cluster) destination(ctx context.Context) (d destination, err error) {
 		if d.versions, err = m.versions(ctx); err != nil {
 			return err
 		}
+		if d.identity, _, err = m.identity(ctx); err != nil {
+			return err
+		}
 		if d.aliases, err = m.leader.Aliases(ctx); err == nil {
 			d.collections, err = readMarks(ctx, m.leader)
 		}
@@ -87,26 +88,42 @@ func (c Cluster) destination(ctx context.Context) (d destination, err error) {
 	return d, err
 }
 
-// Restore carries out a plan, one collection after the other, and sets the aliases last.
+// Restore carries out a plan, one collection after the other.
 //
-// After an error, it deletes the collection that is not complete. If the context ends, that collection stays. In both
+// It deletes a collection that fails, and goes on with the next. If the context ends, the unfinished collection stays. In both
 // cases the same plan continues where this one ended.
 func (j Job) Restore(ctx context.Context, p Plan) error {
+	var failed error
+	var done []string
 	for _, t := range p.Collections {
 		err := j.restoreCollection(ctx, p, t)
 		if err == nil {
+			// Aliases that exist switch together, so that clients do not read collections from two times.
+			if done = append(done, t.As); !p.options.SwitchAliases {
+				failed = errors.Join(failed, j.setAliases(ctx, p, t.As))
+			}
 			continue
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("interrupted, and collection %s is not complete: repeat the restore to continue, or delete the collection with --abort", t.As)
+			return errors.Join(failed, fmt.Errorf("interrupted, and collection %s is not complete: repeat the restore to continue, or delete the collection with --abort", t.As))
 		}
 		if left := j.Cluster.discard(ctx, t.As); left != nil {
-			return fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, err, left)
+			return errors.Join(failed, fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, err, left))
 		}
-		return fmt.Errorf("restoring collection %s: %w; nothing of it is left, and the same restore continues with it", t.As, err)
+		failed = errors.Join(failed, fmt.Errorf("restoring collection %s: %w; nothing of it is left: repeat the restore, or take this collection from an earlier backup", t.As, err))
+		if _, ofStore := errors.AsType[store.CallError](err); ofStore && !errors.Is(err, store.ErrNotFound) {
+			return failed
+		}
 	}
-	if len(p.Aliases) > 0 {
-		if err := j.Cluster.atLeader(ctx, func(ctx context.Context, m members) error { return m.leader.SetAliases(ctx, p.Aliases) }); err != nil {
+	switch {
+	case failed != nil && len(done) == 0:
+		return failed
+	case failed != nil && p.options.SwitchAliases:
+		return fmt.Errorf("%w\n%v are restored, and their aliases are pending: to switch them, repeat the restore with --exclude for the others", failed, done)
+	case failed != nil:
+		return fmt.Errorf("%w\n%v are restored: to remove the mark %s from their metadata, repeat the restore with --exclude for the others", failed, done, markField)
+	case p.options.SwitchAliases:
+		if err := j.setAliases(ctx, p, done...); err != nil {
 			return err
 		}
 	}
@@ -118,9 +135,22 @@ func (j Job) Restore(ctx context.Context, p Plan) error {
 	return nil
 }
 
+// setAliases sets the planned aliases of some collections.
+func (j Job) setAliases(ctx context.Context, p Plan, collections ...string) error {
+	aliases := maps.Clone(p.Aliases)
+	maps.DeleteFunc(aliases, func(_, collection string) bool { return !slices.Contains(collections, collection) })
+	if len(aliases) == 0 {
+		return nil
+	}
+	return j.Cluster.atLeader(ctx, func(ctx context.Context, m members) error { return m.leader.SetAliases(ctx, aliases) })
+}
+
 func (j Job) restoreCollection(ctx context.Context, p Plan, t Target) error {
 	if t.mark.Complete {
 		return nil
+	}
+	if t.damage != nil {
+		return t.damage
 	}
 	// Before the first shard is done, keys or indexes may be missing.
 	if t.Done() == 0 {

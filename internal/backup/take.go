@@ -1,14 +1,15 @@
 package backup
 
 import (
-	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,7 +17,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
@@ -29,6 +29,17 @@ type TakeOptions struct {
 	ResumeWithin time.Duration
 	// Version is that of shepherd.
 	Version string
+	// Exclude names the collections to leave out.
+	Exclude Patterns
+	// TakeOver are other clusters whose unfinished backups count as those of this one.
+	TakeOver []string
+}
+
+// Taken is the result of a backup.
+type Taken struct {
+	catalog.Summary
+	// Notes say what it has from an earlier run, and which new shard keys it lacks.
+	Notes []string
 }
 
 // MaxResume is well below the age at which Prune deletes an unfinished backup.
@@ -47,44 +58,115 @@ type taker struct {
 	TakeOptions
 	summary catalog.Summary
 	process string // tells this run from others
+	began   time.Time
+	notes   []string
 
 	mu        sync.Mutex
 	snapshots map[string]catalog.Snapshot // by name
+	failed    map[string]string           // the error, by collection
 	streams   map[clusterapi.PeerID]int   // how many each peer has been asked for
 }
 
-// Take backs up the collections and shard keys that exist when it begins and still exist when it ends. After an error
+// ErrPartial is the result of a backup that exists, and lacks the collections that could not be copied.
+var ErrPartial = errors.New("is partial")
+
+// Take backs up the collections that exist when it begins and still exist when it ends. After an error other than ErrPartial
 // there is no backup, and the next call continues with the shards that are missing.
-func (j Job) Take(ctx context.Context, options TakeOptions) (catalog.Summary, error) {
-	t := &taker{Job: j, TakeOptions: options, process: rand.Text(), snapshots: map[string]catalog.Snapshot{}, streams: map[clusterapi.PeerID]int{}}
-	if err := t.begin(ctx); err != nil {
-		return t.summary, err
+func (j Job) Take(ctx context.Context, options TakeOptions) (Taken, error) {
+	t := &taker{
+		Job: j, TakeOptions: options, process: rand.Text(), began: time.Now().UTC(),
+		snapshots: map[string]catalog.Snapshot{}, failed: map[string]string{}, streams: map[clusterapi.PeerID]int{},
 	}
-	var first []source
-	for round := 0; ; round++ {
-		sources, server, err := j.Cluster.describe(ctx)
-		if err != nil {
-			return t.summary, err
-		}
-		if round == 0 {
-			first = sources
-		}
-		sources = among(sources, first)
+	t.summary = catalog.Summary{ID: catalog.NewID(t.began), Started: t.began, Shepherd: t.Version}
+	err := t.take(ctx)
+	return Taken{t.summary, t.notes}, err
+}
+
+func (t *taker) take(ctx context.Context) error {
+	runs, err := t.checkStore(ctx)
+	if err != nil {
+		return err
+	}
+	first, server, err := t.Cluster.describe(ctx, t.wanted)
+	if err != nil || len(first) == 0 {
+		return cmp.Or(err, ErrEmpty)
+	}
+	if err := t.begin(ctx, runs); err != nil {
+		return err
+	}
+	for round, sources := 0, first; ; round++ {
+		sources = t.withoutFailed(among(sources, first))
 		missing := t.attach(sources)
+		if round == rounds {
+			sources, missing = t.withoutUncopied(sources, first), nil
+		}
 		switch {
-		case len(first) == 0:
-			return t.summary, ErrEmpty
 		case len(sources) == 0:
-			return t.summary, errors.New("all collections were deleted meanwhile")
+			return errors.New(cmp.Or(failures(t.failed), "all collections were deleted meanwhile"))
 		case len(missing) == 0:
 			return t.commit(ctx, sources, server)
-		case round == rounds:
-			return t.summary, fmt.Errorf("collection %s changes its shards or vectors all the time: try again later", missing[0].source.Name)
 		}
-		if err := inParallel(ctx, j.Parallel, missing, t.copyShard); err != nil {
-			return t.summary, err
+		if err := inParallel(ctx, t.Parallel, missing, t.copyShard); err != nil {
+			return err
+		}
+		if sources, server, err = t.Cluster.describe(ctx, t.wanted); err != nil {
+			return err
 		}
 	}
+}
+
+// wanted reports whether a collection is neither excluded nor has failed.
+func (t *taker) wanted(collection string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.failed[collection] == "" && !t.Exclude.Match(collection)
+}
+
+func (t *taker) fail(collection string, err error) {
+	t.Log.Error("leaving out collection " + collection + ": " + err.Error())
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.failed[collection] = err.Error()
+}
+
+// failures joins the errors of collections.
+func failures(failed map[string]string) string {
+	var texts []string
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		texts = append(texts, "collection "+name+": "+failed[name])
+	}
+	return strings.Join(texts, "; ")
+}
+
+func (t *taker) withoutFailed(sources []source) (kept []source) {
+	for _, s := range sources {
+		if s.failure != nil {
+			t.fail(s.Name, s.failure)
+		} else {
+			kept = append(kept, s)
+		}
+	}
+	return kept
+}
+
+// withoutUncopied ends the last round. A cluster may get new shard keys all the time, so they are only named. A collection that
+// lacks other shards has failed.
+func (t *taker) withoutUncopied(sources, first []source) []source {
+	for i := range sources {
+		s := &sources[i]
+		for _, shard := range slices.Clone(s.Shards) {
+			sameKey := func(other catalog.Shard) bool { return bytes.Equal(other.Key, shard.Key) }
+			switch {
+			case shard.Object.Key != "" || !slices.ContainsFunc(s.Shards, sameKey):
+			case shard.Key == nil || slices.ContainsFunc(first, func(was source) bool { return was.Name == s.Name && slices.ContainsFunc(was.Shards, sameKey) }):
+				s.failure = errors.New("it changes its shards or vectors all the time: try again later")
+			default:
+				s.Shards = slices.DeleteFunc(s.Shards, sameKey)
+				t.notes = append(t.notes, fmt.Sprintf("it lacks the new shard key %s of collection %s", shard.Key, s.Name))
+			}
+		}
+	}
+	return t.withoutFailed(sources)
 }
 
 // inParallel calls do for so many items at a time, until the first error.
@@ -99,62 +181,19 @@ func inParallel[T any](ctx context.Context, limit int, items []T, do func(contex
 	return cmp.Or(group.Wait(), context.Cause(ctx))
 }
 
-// begin chooses the ID: that of a recent unfinished backup, or a new one.
-func (t *taker) begin(ctx context.Context) error {
-	now := time.Now().UTC()
-	t.summary = catalog.Summary{ID: catalog.NewID(now), Started: now, Shepherd: t.Version}
-	if err := t.Window.check(now); err != nil {
-		return err
-	}
-	unfinished, complete, err := t.Catalog.Unfinished(ctx)
-	if err != nil {
-		return err
-	}
-	// The limit of S3's signatures, which not every store enforces.
-	if skew := t.Catalog.Store.Skew().Abs(); skew > 15*time.Minute {
-		return fmt.Errorf("the clocks of this machine and of the store differ by %s, so the backup might get a wrong time: set the wrong clock", skew)
-	}
-	if aborted, err := t.Catalog.AbortUploads(ctx, now.Add(time.Hour)); err != nil {
-		t.Log.Warn(err.Error()) // they cost money, and harm no backup
-	} else if aborted > 0 {
-		t.Log.Info("aborted the uploads of an earlier run", "uploads", aborted)
-	}
-	id := slices.Max(append(unfinished, ""))
-	if age := now.Sub(id.Time()); age < 0 || age > min(t.ResumeWithin, MaxResume) || id.Time().Before(complete.Time()) {
-		return nil
-	}
-	snapshots, err := t.Catalog.Progress(ctx, id)
-	if err != nil {
-		t.Log.Warn("starting over instead of continuing backup " + string(id) + ": " + err.Error())
-		return nil //nolint:nilerr // a new backup needs nothing of the old one
-	}
-	t.summary.ID, t.summary.Started, t.snapshots = id, id.Time(), snapshots
-	t.Log.Info("continuing backup "+string(id), "shards", len(snapshots))
-	return nil
-}
-
-// among returns the collections and shard keys that were there at first. A cluster may get new ones all the time. A new
-// collection counts if it has taken over an alias: it replaces one that may be gone by now.
-func among(sources, first []source) (kept []source) {
-	keys, aliases := map[string]map[string]bool{}, map[string]bool{}
+// among returns the collections that were there at first. A cluster may get new ones all the time. A new collection counts if
+// it has taken over an alias: it replaces one that may be gone by now. New shard keys count, because points may have moved there.
+func among(sources, first []source) []source {
+	names, aliases := map[string]bool{}, map[string]bool{}
 	for _, s := range first {
+		names[s.Name] = true
 		for _, alias := range s.Aliases {
 			aliases[alias] = true
 		}
-		keys[s.Name] = map[string]bool{"": true}
-		for _, shard := range s.Shards {
-			keys[s.Name][string(shard.Key)] = true
-		}
 	}
-	for _, s := range sources {
-		if known := keys[s.Name]; known != nil {
-			s.Shards = slices.DeleteFunc(s.Shards, func(shard catalog.Shard) bool { return !known[string(shard.Key)] })
-			kept = append(kept, s)
-		} else if slices.ContainsFunc(s.Aliases, func(alias string) bool { return aliases[alias] }) {
-			kept = append(kept, s)
-		}
-	}
-	return kept
+	return slices.DeleteFunc(slices.Clone(sources), func(s source) bool {
+		return !names[s.Name] && !slices.ContainsFunc(s.Aliases, func(alias string) bool { return aliases[alias] })
+	})
 }
 
 // task is a shard that has no snapshot yet.
@@ -182,9 +221,9 @@ func (t *taker) attach(sources []source) (missing []task) {
 	return missing
 }
 
-func (t *taker) commit(ctx context.Context, sources []source, server string) (catalog.Summary, error) {
-	contents := catalog.Contents{Summary: t.summary}
-	sum := &contents.Summary
+func (t *taker) commit(ctx context.Context, sources []source, server string) error {
+	contents, sum := catalog.Contents{Failed: t.failed}, &t.summary
+	resumed, oldest := 0, t.began
 	sum.Ended, sum.Server, sum.Collections, sum.DeletesChecked = time.Now().UTC(), server, len(sources), true
 	for _, s := range sources {
 		contents.Collections = append(contents.Collections, s.Collection)
@@ -194,151 +233,23 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) (ca
 				sum.Stored += object.Stored
 			}
 			sum.DeletesChecked = sum.DeletesChecked && shard.DeletesChecked
+			if shard.Started.Before(t.began) {
+				resumed, oldest = resumed+1, slices.MinFunc([]time.Time{oldest, shard.Started}, time.Time.Compare)
+			}
 			if shard.Suspect != "" {
 				sum.Suspect++
 				t.Log.Warn(fmt.Sprintf("shard %s/%d may hold deleted points: %s", s.Name, shard.ID, shard.Suspect))
 			}
 		}
 	}
+	if resumed > 0 {
+		t.notes = append(t.notes, fmt.Sprintf("%d shards are from an earlier run, up to %s ago: for a fresh backup, use --resume-within=0", resumed, time.Since(oldest).Round(time.Second)))
+	}
+	sum.Failed = len(t.failed)
+	contents.Summary = *sum
 	// A signal between the write of the manifest and its answer would report a complete backup as failed.
-	return *sum, t.Catalog.Commit(context.WithoutCancel(ctx), contents, t.Format)
-}
-
-// copyShard stores a snapshot of a shard. After a failure it prefers another replica.
-func (t *taker) copyShard(ctx context.Context, task task) error {
-	name, failures := fmt.Sprintf("%s/%d", task.source.Name, task.shard), map[clusterapi.PeerID]int{}
-	err := t.Cluster.retry(ctx, func() error {
-		if err := t.Window.check(time.Now()); err != nil {
-			return err
-		}
-		switch err := t.attempt(ctx, task, failures); {
-		case errors.Is(err, errGone):
-			t.Log.Info("leaving out shard " + name + ": it was deleted")
-			return nil // the next description decides
-		case errors.Is(err, store.ErrDenied):
-			return refusal{err}
-		case err != nil && ctx.Err() == nil:
-			t.Log.Warn("copying shard " + name + ": " + err.Error())
-			return err
-		default:
-			return err
-		}
-	})
-	if err != nil {
-		return fmt.Errorf("copying shard %s: %w", name, err)
-	}
-	return nil
-}
-
-// attempt copies one replica. The cluster acknowledges a write only after it has deactivated the replicas that missed
-// it, so a replica that is Active before and after has every write that was acknowledged before.
-func (t *taker) attempt(ctx context.Context, task task, failures map[clusterapi.PeerID]int) error {
-	snapshot := catalog.Snapshot{Started: time.Now().UTC(), DeletesChecked: true}
-	before, err := t.Cluster.replicas(ctx, task.source.Name, task.shard)
-	if err != nil {
+	if err := t.Catalog.Commit(context.WithoutCancel(ctx), contents, t.Format); err != nil || sum.Failed == 0 {
 		return err
 	}
-	if len(before.active) == 0 {
-		return errors.New("no peer that answers has an Active replica: see shepherd status")
-	}
-	from, err := t.choose(ctx, task, before, failures, &snapshot)
-	if err == nil {
-		err = t.excludeDeleted(ctx, task, from, &snapshot)
-	}
-	if err != nil {
-		return err
-	}
-	snapshot.Object, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".tar", t.Format, func(to io.Writer) (err error) {
-		if snapshot.Points, err = t.stream(ctx, to, from, task); err != nil {
-			return err
-		}
-		// An election must not cost a stream of an hour, so this look is repeated by itself.
-		var after replicas
-		err = t.Cluster.retry(ctx, func() (err error) {
-			if after, err = t.Cluster.replicas(ctx, task.source.Name, task.shard); errors.Is(err, errGone) {
-				return nil
-			}
-			return err
-		})
-		if err == nil && after.active[from.id] == nil {
-			return fmt.Errorf("the replica on peer %s is no longer Active", from.id)
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	// Otherwise a point that has replaced another one since the first list would be removed, and neither would be left.
-	if snapshot.Live != nil && !snapshot.Points.Idle {
-		if err := t.listLive(ctx, task, from, &snapshot); err != nil {
-			return err
-		}
-	}
-	snapshot.Ended = time.Now().UTC()
-	if err := t.Catalog.NoteProgress(ctx, t.summary.ID, task.name, snapshot); err != nil {
-		return err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.snapshots[task.name] = snapshot
-	t.Progress.Done.Add(1)
-	return nil
-}
-
-// stream writes the snapshot of a replica, and counts its points.
-func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task task) (counts catalog.Counts, err error) {
-	peer := from.peer
-	ctx, meter, stop := t.Progress.meter(ctx)
-	defer stop()
-	counts.Estimated = task.source.hidesPoints()
-	counting := func(into *int64) error {
-		points, exact, err := count(ctx, peer, task.source.Name, task.shard)
-		*into, counts.Estimated = points, counts.Estimated || !exact
-		return err
-	}
-	if err := counting(&counts.Before); err != nil {
-		return counts, err
-	}
-	body, err := peer.StreamShard(ctx, task.source.Name, task.shard)
-	if err != nil {
-		return counts, err
-	}
-	defer func() { _ = body.Close() }()
-	// The server has frozen the segments when it sends the first byte.
-	snapshot := bufio.NewReader(body)
-	_, _ = snapshot.Peek(1) // the copy reports an error
-	counted := make(chan error, 1)
-	go func() { counted <- counting(&counts.After) }()
-	if err = archive.CopySnapshot(io.MultiWriter(meter, to), snapshot); err != nil {
-		stop()
-	}
-	if err = cmp.Or(err, <-counted); err != nil {
-		return counts, err
-	}
-	status, err := task.status(ctx, peer)
-	idle := err == nil && status.Queue.IdleSince(from.status.Queue)
-	switch counts.Written = !idle; {
-	case from.points < 0:
-	case idle && from.status.Queue.Deferred == 0:
-		counts = catalog.Counts{Before: from.points, After: from.points, Idle: true}
-	// Points that were deleted after the replica was chosen may be in the snapshot.
-	case from.points > max(counts.Before, counts.After):
-		counts.Before, counts.After = from.points, min(counts.Before, counts.After)
-	}
-	return counts, nil
-}
-
-// exactUpTo bounds exact counts, for which the server collects all ids in memory.
-const exactUpTo = 2_000_000
-
-// count counts the points of a replica, exactly if that is cheap and strict mode allows it.
-func count(ctx context.Context, peer *clusterapi.Client, collection string, shard clusterapi.ShardID) (points int64, exact bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	if points, err = peer.CountReplica(ctx, collection, shard, false); err == nil && points <= exactUpTo {
-		if counted, err := peer.CountReplica(ctx, collection, shard, true); err == nil {
-			return counted, true, nil
-		}
-	}
-	return points, false, err
+	return fmt.Errorf("backup %s %w, with %d collections; repair the others, or leave them out with --exclude (backup.exclude): %s", sum.ID, ErrPartial, sum.Collections, failures(t.failed))
 }

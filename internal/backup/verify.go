@@ -27,16 +27,19 @@ const batchBytes = 1 << 30
 // the backup did not pass.
 func (j Job) Verify(ctx context.Context, id catalog.ID, identities archive.Identities) (catalog.Backup, error) {
 	o := RestoreOptions{ID: id, Identities: identities, As: "verify-*", ReplicationFactor: 1}
-	b, err := j.find(ctx, o)
+	list, err := j.candidates(ctx, o)
 	if err != nil {
-		return b, err
+		return catalog.Backup{}, err
 	}
+	b := list[len(list)-1]
 	// A scratch server that does not start says nothing about the backup.
-	if _, err := j.Cluster.destination(ctx); err != nil {
+	to, err := j.Cluster.destination(ctx)
+	if err != nil {
 		return b, fmt.Errorf("reaching the scratch server: %w", err)
 	}
 	began, found := time.Now(), catalog.Fingerprints{}
-	p, err := j.plan(ctx, b, o)
+	p, err := j.plan(ctx, b, o, to)
+	p.scratch, err = true, cmp.Or(err, p.Damage())
 	for _, t := range p.Collections {
 		for _, shards := range batches(t.Shards) {
 			if err == nil {

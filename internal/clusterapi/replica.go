@@ -12,6 +12,9 @@ type ReplicaStatus struct {
 	// Status is green, yellow, grey or red. It is empty while the replica is the source of a transfer.
 	Status string      `json:"status"`
 	Queue  UpdateQueue `json:"update_queue"`
+	// The estimated sizes, without indexes.
+	VectorsBytes  int64 `json:"vectors_size_bytes"`
+	PayloadsBytes int64 `json:"payloads_size_bytes"`
 }
 
 // UpdateQueue has the writes that a replica has accepted and that reads do not show yet.

@@ -42,6 +42,8 @@ import (
 // shepherdFaults happen to shepherd's tend and watch, with client/qdranttest in place of the servers.
 var shepherdFaults = map[string]fault{
 	"tend-ends":                {happen: tendEnds},
+	"no-lease":                 {happen: noLease},
+	"absent-series":            {happen: absentSeries},
 	"paused":                   {happen: paused},
 	"another-key":              {happen: anotherKey},
 	"old-servers":              {happen: oldServers},
@@ -453,4 +455,5 @@ func proxyWithoutServers(t *testing.T, r *release) {
 	r.fires(t, answers("rest: 429 0.000 -"), "QdrantProxyLimitsReached")
 	r.fires(t, answers("grpc: 200 0.000 14"), "QdrantProxyErrors")
 	r.fires(t, page.Close, "QdrantProxyDown")
+	r.fires(t, func() { r.scrapeNothing(t) }, "QdrantProxyAbsent")
 }

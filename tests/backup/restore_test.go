@@ -108,7 +108,7 @@ func TestRestore(t *testing.T) {
 		}
 		_, output := restore(6)
 		require.Contains(t, output, "collection ledger is not complete")
-		f.fails(t, "is an unfinished restore", "backup", source.flag)
+		newFolder(t, f.minio).fails(t, "is an unfinished restore", "backup", source.flag)
 		f.fails(t, "is an unfinished restore", "restore", source.flag, "--replication-factor=1")
 		assert.Contains(t, f.works(t, "restore", source.flag, "--abort"), "[ledger]")
 		assert.Equal(t, []string{"keyed"}, source.collections(t))

@@ -119,6 +119,8 @@ extraObjects:
 
 // misspelt are fields that the definitions do not know, by the kind that is given one.
 var misspelt = map[string][]string{
+	"BackendTLSPolicy":    {"spec", "targetRef"},
+	"DestinationRule":     {"spec", "trafficPolicy", "loadBalancer", "consistentHash", "sourceIp"},
 	"Certificate":         {"spec", "dnsName"},
 	"GRPCRoute":           {"spec", "parentRef"},
 	"HTTPRoute":           {"spec", "hostname"},

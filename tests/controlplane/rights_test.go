@@ -85,6 +85,7 @@ func needsOfTend(d *deployment) []need {
 		{verb: "get", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Holder"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
 		{verb: "update", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
+		{verb: "create", resource: "leases.coordination.k8s.io", by: "kube.Client.CreateLeases"},
 		{verb: "get", resource: "configmaps", names: own, by: "kube.Client.State"},
 		{verb: "update", resource: "configmaps", names: own, by: "kube.Client.UpdateState"},
 		{verb: "create", resource: "events", by: "kube.Recorder.Event"},
@@ -277,6 +278,12 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 	},
 	"kube.Client.Lead": func(ctx context.Context, c caller) error {
 		return c.Lead(ctx, "the tests", shepherdkube.DefaultLeaderTiming, func(context.Context) error { return nil })
+	},
+	"kube.Client.CreateLeases": func(ctx context.Context, c caller) error {
+		if err := suite.CoordinationV1().Leases(c.Names().Namespace).Delete(ctx, c.Names().Leader, metav1.DeleteOptions{}); err != nil {
+			return err
+		}
+		return c.CreateLeases(ctx, c.Names().Leader)
 	},
 	"kube.Client.State": func(ctx context.Context, c caller) error {
 		_, err := c.State(ctx)

@@ -173,3 +173,4 @@ rarely:
   "q-shepherd: list pods": informers list where the API server can't stream what is there
   "q-shepherd: list nodes": the node of a local volume is looked for by its label only if no node has its name
   "q-shepherd: patch events": an Event that was recorded before is counted up
+  "q-shepherd: create coordination.k8s.io/leases": Helm creates the Leases, and Argo CD does not

@@ -36,6 +36,7 @@ const (
 	restoreBeside  = 5
 	deleteShared   = 6
 	restoreInPlace = 7
+	reclaimVolumes = 8
 )
 
 // smallLogs keeps the files that each shard allocates in advance from filling a small volume.
@@ -189,6 +190,7 @@ func TestVolumes(t *testing.T) {
 		d.shell(t, "", variables+page[restoreInPlace])
 		d.installThree(t, append(source, sized("2Gi"))...)
 		requireRestored(t, d)
+		assert.Equal(t, 3, strings.Count(d.shell(t, "", variables+page[reclaimVolumes]), "has the reclaim policy Delete again"))
 	})
 
 	t.Run("an_expired_set_is_deleted", func(t *testing.T) {

@@ -22,7 +22,9 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -99,6 +101,8 @@ func TestHeadersOnEveryStatus(t *testing.T) {
 	}
 	assert.Equal(t, http.StatusTooManyRequests, limited.StatusCode)
 	requireHeaders(t, limited, headers)
+	assert.Equal(t, []string{"1"}, limited.Header.Values("Retry-After"))
+	assert.Empty(t, large.Header.Values("Retry-After"))
 
 	other := start(t, server, `headers: {X-Frame-Options: SAMEORIGIN, Referrer-Policy: "", X-Added: "yes"}`)
 	changed := maps.Clone(headers)
@@ -128,6 +132,9 @@ func TestAdministration(t *testing.T) {
 		"POST /collections/a/cluster": true, "GET /collections/a/cluster": false, "POST /collections/a/debug": true, "GET /collections/a/shards/0/wal": true,
 		"PUT /collections/a/shards": false, "POST /collections/a/shards/delete": false, "POST /collections/a/shards/0/snapshots": true,
 		"POST /collections/a%0Ab/cluster": true, "PUT /cluster/metadata/keys/%2e%2e%2fcollections": true, "GET /collections/a/.%2E/b": true,
+		"DELETE /collections/a/index/cluster_id": false, "DELETE /collections/a/index/cluster": false, "DELETE /collections/a/vectors/debug": false,
+		"DELETE /collections/a/index/shards%2F0": false, "GET /collections/shards/exists": false, "GET /collections/a/snapshots/cluster-1.snapshot": false,
+		"POST /collections/a%2Fb/cluster": true, "POST /collections/a%2Findex/%63luster": true, "POST /collections/a/cluster/": true,
 		"PUT /quotas": true, "GET /stacktrace": true, "POST /audit/logs": true, "GET /metricsx": true,
 	} {
 		method, path, _ := strings.Cut(request, " ")
@@ -157,11 +164,13 @@ func TestGRPC(t *testing.T) {
 	assert.Equal(t, codes.PermissionDenied, status.Code(err), "%v", err)
 	err = db.Raw().GetConnection().Invoke(t.Context(), "/qdrant.StorageRead/ListFiles", &qdrant.ListFullSnapshotsRequest{}, &qdrant.ListSnapshotsResponse{})
 	assert.Equal(t, codes.PermissionDenied, status.Code(err), "%v", err)
+	var trailer metadata.MD
 	for range 100 {
-		if _, err = db.Collections(t.Context()); err != nil {
+		if _, err = db.Raw().GetCollectionsClient().List(t.Context(), &qdrant.ListCollectionsRequest{}, grpc.Trailer(&trailer)); err != nil {
 			break
 		}
 	}
+	assert.Equal(t, []string{"1"}, trailer.Get("retry-after"))
 	assert.Equal(t, codes.ResourceExhausted, status.Code(err), "%v", err)
 	other := connect(start(t, server, "").grpc)
 	server.Kill()

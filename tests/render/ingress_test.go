@@ -79,3 +79,24 @@ gateway:
 		}},
 	})
 }
+
+func TestAnIngressForGRPC(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, `{auth: {existingSecret: k}, ingress: {enabled: true, annotations: {a: rest}, hosts: [{host: a}], grpc: {enabled: true, annotations: {b: grpc}, hosts: [{host: b}]}}}`)
+	assert.Equal(t, map[string]string{"a": "rest"}, o.Ingress(t, "q-qdrant").Annotations)
+	assert.Equal(t, map[string]string{"b": "grpc"}, o.Ingress(t, "q-qdrant-grpc").Annotations)
+	assert.Equal(t, "grpc", o.Ingress(t, "q-qdrant-grpc").Spec.Rules[0].HTTP.Paths[0].Backend.Service.Port.Name)
+	assert.ErrorContains(t, chart.RenderErr(t, `ingress: {grpc: {enabled: true, hosts: [{host: b}]}}`), "without an API key")
+}
+
+func TestARouteToABackendWithTLS(t *testing.T) {
+	t.Parallel()
+	route := chart.Below(`{auth: {existingSecret: k}, tls: {mode: strict, existingSecret: s}, gateway: {httpRoute: {enabled: true, parentRefs: [{name: g}]}}}`)
+	notes := chart.Render(t, "", route).Notes
+	assert.Contains(t, notes, "BackendTLSPolicy")
+	assert.Contains(t, notes, "a renewed certificate needs a restart")
+	o := chart.Render(t, `gateway: {backendTLSPolicy: {enabled: true, caConfigMap: ca}}`, route)
+	assert.True(t, o.Has("BackendTLSPolicy", "q-qdrant"))
+	assert.NotContains(t, o.Notes, "BackendTLSPolicy")
+	assert.False(t, chart.Render(t, `{proxy: {enabled: true}, gateway: {backendTLSPolicy: {enabled: true}}}`, route).Has("BackendTLSPolicy", "q-qdrant"), "this proxy has no TLS")
+}

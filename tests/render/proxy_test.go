@@ -41,3 +41,11 @@ func TestMetricsOfTheProxy(t *testing.T) {
 		assert.NotContains(t, o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], "syslog", name)
 	}
 }
+
+func TestTheProxyHonoursSessionAffinity(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, `{proxy: {enabled: true}, service: {sessionAffinity: {enabled: true}}}`)
+	for _, name := range []string{"q-qdrant-proxy", "q-qdrant-upstream"} {
+		assert.EqualValues(t, "ClientIP", o.Service(t, name).Spec.SessionAffinity, name)
+	}
+}

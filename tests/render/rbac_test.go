@@ -70,6 +70,7 @@ func TestRoles(t *testing.T) {
 		"tend watches, marks claims and replaces pods": {values: withShepherd, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, []string{
 				"create events",
+				"create leases.coordination.k8s.io",
 				"delete pods q-qdrant-0..99",
 				"get configmaps q-shepherd",
 				"get leases.coordination.k8s.io q-qdrant-stop",

@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -137,4 +138,14 @@ func TestServerSideApplyRefusesTheSameKeyTwice(t *testing.T) {
 	}
 	require.NoError(t, sent(`extraEnv: [{name: A, value: "1"}, {name: B, value: "2"}]`))
 	assert.ErrorContains(t, sent(`extraEnv: [{name: A, value: "1"}, {name: A, value: "2"}]`), `duplicate entries for key [name="A"]`)
+}
+
+// Shepherd creates missing Leases. Any other excluded kind would be missing under Argo CD.
+func TestArgoExcludesOnlyLeases(t *testing.T) {
+	t.Parallel()
+	for _, template := range chart.Loaded(t).Templates {
+		for _, kind := range chart.ExcludedByArgo {
+			assert.True(t, kind == "Lease" || !strings.Contains(string(template.Data), "\nkind: "+kind+"\n"), "%s has a %s", template.Name, kind)
+		}
+	}
 }

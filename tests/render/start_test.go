@@ -619,3 +619,16 @@ func (p *peer) hear(t *testing.T, text string) {
 		return err != nil || written.ModTime().After(started.ModTime())
 	}, wait, time.Millisecond)
 }
+
+func TestKeysThatEndInALineFeed(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[string]string{"abc\n": "[abc] [a b] [unset]\n", "\n": ""} {
+		p := newPeer(t, "q-qdrant-0", `{replicas: 1, cluster: {enabled: false}}`)
+		stub := `echo "[$QDRANT__SERVICE__API_KEY] [$QDRANT__SERVICE__ALT_API_KEY] [${QDRANT__SERVICE__READ_ONLY_API_KEY-unset}]"`
+		require.NoError(t, os.WriteFile(filepath.Join(p.dir, "qdrant"), []byte(stub), 0o755))
+		p.cmd.Env = append(p.cmd.Env, "QDRANT__SERVICE__API_KEY="+key, "QDRANT__SERVICE__ALT_API_KEY=a b\r\n", "QDRANT__SERVICE__READ_ONLY_API_KEY=\n")
+		seen, err := p.cmd.Output()
+		assert.Equal(t, want, string(seen))
+		assert.Equal(t, want == "", err != nil, "a blank key is an empty one")
+	}
+}

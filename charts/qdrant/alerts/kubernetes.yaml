@@ -71,6 +71,23 @@ groups:
             zone of the pod.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantClaimPending.md
 
+      - alert: QdrantKubernetesMetricsAbsent
+        expr: |-
+          label_replace(absent(kubelet_volume_stats_available_bytes{namespace="qdrant", persistentvolumeclaim=~"qdrant-claims"}), "missing", "the kubelet", "", "")
+          or label_replace(absent(container_memory_working_set_bytes{namespace="qdrant", pod=~"qdrant-pods"}), "missing", "cAdvisor", "", "")
+          or label_replace(absent(kube_pod_status_ready{namespace="qdrant", pod=~"qdrant-pods"}), "missing", "kube-state-metrics", "", "")
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Metrics of Kubernetes about Qdrant are absent
+          description: >-
+            Prometheus has no metrics from {{ $labels.missing }} about this release. The alerts on its volumes, memory
+            or pods cannot fire.
+          runbook: >-
+            Let Prometheus scrape that source. Some storage drivers report no volume statistics.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantKubernetesMetricsAbsent.md
+
   - name: qdrant-pods
     rules:
       # Anonymous memory cannot be reclaimed: near the limit, the next allocation can kill the server.

@@ -22,6 +22,20 @@ groups:
             Look at the pods of the Deployment whose name ends in -proxy, and at the log of their container nginx.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyDown.md
 
+      - alert: QdrantProxyAbsent
+        expr: |-
+          absent(shepherd_proxy_up{job="shepherd"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Metrics of the proxy are absent
+          description: >-
+            Prometheus has no metrics of the proxy, so the other alerts on it cannot fire. The proxy may have no pod.
+          runbook: >-
+            Check the Deployment whose name ends in -proxy, and the targets in Prometheus.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyAbsent.md
+
       # Errors of the servers themselves have alerts of their own.
       - alert: QdrantProxyErrors
         expr: |-

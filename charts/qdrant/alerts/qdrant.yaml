@@ -41,6 +41,21 @@ groups:
             Prometheus can reach the metrics port.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantAbsent.md
 
+      - alert: QdrantMetricsAbsent
+        expr: |-
+          up{job="qdrant"} == 1 unless on (namespace, job, instance) app_status_recovery_mode{job="qdrant"}
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Metrics of Qdrant are absent
+          description: >-
+            Prometheus scrapes a server, but lacks the series that every server exports. The alerts on that server
+            cannot fire.
+          runbook: >-
+            Remove the prefix of the metric names, or the relabeling that drops them.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantMetricsAbsent.md
+
       - alert: QdrantRecoveryMode
         expr: app_status_recovery_mode{job="qdrant"} == 1
         for: 1m

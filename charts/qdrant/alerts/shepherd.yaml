@@ -27,6 +27,46 @@ groups:
             and the API server. Do not scale down until it is back.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdTendDown.md
 
+      - alert: ShepherdNotLeading
+        expr: |-
+          max by (namespace, job) (up{job="shepherd", container="tend"} == 1)
+            unless on (namespace, job) shepherd_leader{job="shepherd"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No shepherd tend holds the leader Lease
+          description: >-
+            Shepherd tend runs, but does not lead. Nothing is drained, repaired or renewed, and most other alerts of
+            shepherd cannot fire.
+          runbook: >-
+            The log of tend says why it cannot read, create or update its Lease.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNotLeading.md
+
+      - alert: ShepherdMetricsAbsent
+        expr: |-
+          label_replace(max by (namespace, job) (shepherd_leader{job="shepherd"} == 1)
+            unless on (namespace, job) shepherd_last_observation_timestamp_seconds{job="shepherd"}, "missing", "tend", "", "")
+          or label_replace(max by (namespace, job) (shepherd_leader{job="shepherd"} == 1)
+            unless on (namespace, job) up{job="shepherd", container="shepherd-watch"} == 1, "missing", "sidecars", "", "")
+          or label_replace(max by (namespace, job) (shepherd_backup_objective_seconds{job="shepherd"})
+            unless on (namespace, job) shepherd_backup_newest_timestamp_seconds{job="shepherd"}, "missing", "backups", "", "")
+          or label_replace(max by (namespace, job) (shepherd_volume_snapshot_objective_seconds{job="shepherd"})
+            unless on (namespace, job) shepherd_volume_snapshot_newest_timestamp_seconds{job="shepherd"}, "missing", "volume snapshots", "", "")
+          or label_replace(max by (namespace, job) (shepherd_certificate_pending{job="shepherd"})
+            unless on (namespace, job) shepherd_certificate_expiry_timestamp_seconds{job="shepherd"}, "missing", "certificates", "", "")
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Metrics of shepherd are absent
+          description: >-
+            Prometheus has no metrics of {{ $labels.missing }}, so the alerts on them cannot fire. This is expected if
+            Qdrant was scaled to 0 on purpose.
+          runbook: >-
+            Check the targets in Prometheus, metricRelabelings, and the log of tend.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdMetricsAbsent.md
+
       # The time of the last observation of tend in which any peer responded. It is 0 before the first one.
       - alert: ShepherdNotObserving
         expr: |-

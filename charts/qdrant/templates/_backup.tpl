@@ -28,7 +28,7 @@ shorter name without losing its claims.
   "name" (printf "%s-%s" (include "qdrant.backup.namePrefix" $) $command)
   "namespace" (get $values "namespace" | default $.Release.Namespace)
   "labels" (dict "app" $app "app.kubernetes.io/name" $app "app.kubernetes.io/instance" $.Release.Name)
-  "values" (pick $values "schedule" "existingSecret" "serviceAccountAnnotations")) -}}
+  "values" (set (pick $values "schedule" "serviceAccountAnnotations") "existingSecret" ($backup.sharedSecret | default $values.existingSecret))) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $jobs -}}
@@ -57,6 +57,9 @@ Usage: {{ include "qdrant.backup.variables" (dict "BUCKET" "b") }}
   "ENDPOINT" $store.endpoint
   "REGION" $store.region
   "PATH_STYLE" $store.pathStyle
+  "VIRTUAL_HOSTED_STYLE" ($store.virtualHostedStyle | ternary true "")
+  "DUAL_STACK" ($store.dualStack | ternary "" false)
+  "TAKE_OVER" (join "," .Values.backup.takeOver)
   "STORE_CA" $store.ca
   "KMS_KEY" $store.kmsKeyId
   "CREDENTIALS" ($store.cloudIdentity | ternary "" "/qdrant/backup")
@@ -72,6 +75,8 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
 {{- $b := .root.Values.backup -}}
 {{- $snapshots := .root.Values.persistence.snapshots -}}
 {{- $identity := $b.encryption.enabled | ternary "/qdrant/backup/identity" "" -}}
+{{- /* Under a limit that is too low, only shards that need larger parts get them. */ -}}
+{{- $fits := include "qdrant.backup.lowLimit" .root | empty -}}
 {{- $rpo := include "qdrant.seconds" $b.rpo -}}
 {{- $all := dict
   "tend" (dict
@@ -84,7 +89,9 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
     "SIGNING_KEY_FILE" (empty $b.publicKeys | ternary "" "/qdrant/backup/signing-key")
     "COMPRESS" $b.compress
     "PARALLEL" (int $b.parallel)
-    "PART_SIZE" $b.partSize
+    "PART_SIZE" ($fits | ternary (printf "%sMi" (include "qdrant.backup.partMiB" .root)) $b.partSize)
+    "EXCLUDE" (join "," $b.exclude)
+    "PARTIAL_EXIT_CODE" 3
     "MAX_RATE" $b.maxRate
     "WINDOW" $b.window
     "RESUME_WITHIN" (include "qdrant.seconds" $b.resumeWithin))
@@ -99,6 +106,39 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
     "URL" "http://127.0.0.1:6333") -}}
 {{ include "qdrant.backup.storeEnv" .root }}
 {{ include "qdrant.backup.variables" (get $all .command) }}
+{{- end }}
+
+{{/* The size of the parts of an upload in MiB: 10,000 hold a data volume, with the margin that shepherd gives a shard. */}}
+{{- define "qdrant.backup.partMiB" -}}
+{{- $fitting := include "qdrant.amount" .Values.persistence.data.size | float64 | mulf 0.00015 -}}
+{{- divf (include "qdrant.amount" .Values.backup.partSize | float64 | maxf $fitting) 1048576 | ceil | minf 5120 | int -}}
+{{- end }}
+
+{{/* The memory that the backup Job needs in MiB: five parts for each shard, and the process itself. */}}
+{{- define "qdrant.backup.memoryMiB" -}}
+{{- include "qdrant.backup.partMiB" . | int | mul 5 (int .Values.backup.parallel) | add 96 -}}
+{{- end }}
+
+{{/* backup.resources, with an amount for `auto`. A quarter more than the need is for Go's garbage collector. */}}
+{{- define "qdrant.backup.resources" -}}
+{{- $resources := include "qdrant.resources" .Values.backup.resources | fromYaml -}}
+{{- $requested := divf (dig "requests" "memory" 0 $resources | include "qdrant.amount" | float64) 1048576 | ceil -}}
+{{- range $name, $limit := $resources.limits -}}
+{{- if eq (toString $limit) "auto" -}}
+{{- $_ := unset $resources.limits $name -}}
+{{- if eq $name "memory" -}}
+{{- $_ := set $resources.limits $name (printf "%dMi" (div (include "qdrant.backup.memoryMiB" $ | mul 5) 4 | max 512 $requested)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end }}
+
+{{/* The memory limit of the backup Job if it is below its need; otherwise empty. */}}
+{{- define "qdrant.backup.lowLimit" -}}
+{{- with include "qdrant.backup.resources" . | fromYaml | dig "limits" "memory" "" -}}
+{{- if lt (include "qdrant.amount" . | float64) (include "qdrant.backup.memoryMiB" $ | mulf 1048576) }}{{ . }}{{ end -}}
+{{- end -}}
 {{- end }}
 
 {{/* The variables of a prune. Usage: {{ include "qdrant.backup.retention" .Values.volumeSnapshots | fromYaml }} */}}

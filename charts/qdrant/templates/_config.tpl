@@ -129,8 +129,10 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "storage.collection.shard_number" $v.collection.shardNumber)
   (list "storage.collection.shard_number_per_node" $v.collection.shardNumberPerNode)
   (list "storage.collection.vectors.on_disk" (kindIs "invalid" $v.collection.vectorsMemory | ternary nil (eq (toString $v.collection.vectorsMemory) "cold")))
-  (list "storage.collection.quantization" ($v.collection.quantization | default nil))
 -}}
+{{- range $method, $settings := $v.collection.quantization -}}
+{{- $rows = append $rows (list (printf "storage.collection.quantization.%s" $method) (kindIs "map" $settings | ternary (deepCopy ($settings | default dict)) nil)) -}}
+{{- end -}}
 {{- range $key, $value := $v.strictMode -}}
 {{- $rows = append $rows (list (printf "storage.collection.strict_mode.%s" (snakecase $key)) $value) -}}
 {{- end -}}
@@ -177,8 +179,16 @@ cd /qdrant
 # The soft limit of open files is often 1024, but every segment opens several files.
 ulimit -Sn "$(ulimit -Hn)"
 say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+# A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+  if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+    export "$key=${BASH_REMATCH[0]}"
+  elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+    unset "$key"
+  fi
+done
 # From 1.19 on, the server takes an empty key for none, and accepts every request.
-if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
   say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
   exit 1
 fi

@@ -47,12 +47,12 @@ Usage: {{ include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.keys.
 {{- $labels := .labels -}}
 {{- if kindIs "string" $labels }}{{ $labels = include $labels .root | fromYaml }}{{ end -}}
 labels:
-  {{- mergeOverwrite (dict) .root.Values.commonLabels .root.Values.podLabels $labels | toYaml | nindent 2 }}
+  {{- mergeOverwrite (include "qdrant.podLabels" .root | fromJson) $labels | toYaml | nindent 2 }}
 {{- $annotations := dict }}
 {{- if and .port .root.Values.metrics.enabled .root.Values.metrics.scrapeAnnotations }}
 {{- $annotations = include "qdrant.scrapeAnnotations" (dict "port" .port "scheme" "http") | fromYaml }}
 {{- end }}
-{{- with mergeOverwrite $annotations .root.Values.podAnnotations }}
+{{- with mergeOverwrite $annotations (include "qdrant.podAnnotations" . | fromJson) }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}

@@ -7,8 +7,8 @@ The proxy: nginx between clients and the servers.
 {{- end }}
 
 {{/*
-The Service through which the proxy reaches the servers. It has no session affinity, which would pin each pod of the
-proxy to one server.
+The Service through which the proxy reaches the servers. With session affinity, a client stays with one pod of the proxy,
+and that pod with one server.
 */}}
 {{- define "qdrant.proxy.upstream" -}}
 {{ include "qdrant.fullname" . }}-upstream
@@ -60,6 +60,11 @@ podAntiAffinity:
         labelSelector:
           matchLabels:
             {{- include "qdrant.proxy.selectorLabels" . | nindent 12 }}
+{{- end }}
+
+{{/* Not empty if the entrance accepts only TLS. */}}
+{{- define "qdrant.entrance.tls" -}}
+{{- if .Values.proxy.enabled | ternary .Values.proxy.tls.existingSecret (eq .Values.tls.mode "strict") }}true{{ end }}
 {{- end }}
 
 {{/* The Service that an Ingress and routes use. */}}
@@ -269,7 +274,7 @@ http {
         "~^GET /(cluster|telemetry|issues)$" "";
         "~^GET /collections/[^/]+/cluster$" "";
         {{- end }}
-        "~(?s)^\w+ /collections/.+/(cluster|debug|truncate_unapplied_wal|shards/(?!delete$))" yes;
+        "~^\w+ /collections/[^/]+/((cluster|debug|truncate_unapplied_wal)(/|$)|shards/(?!delete$))" yes;
         "~^\w+ /(collections|aliases|dashboard)(/|$)" "";
         "~^\w+ /(healthz|readyz|livez|health|readiness)?$" "";
         default yes;
@@ -279,6 +284,15 @@ http {
     # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
     map $request_uri $climbs {
         "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
+        {{- if not $proxy.administration }}
+        # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
+        "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
+        {{- end }}
+    }
+
+    # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
+    map "$status$upstream_http_retry_after" $retry_after {
+        429 1;
     }
 
     upstream rest {
@@ -315,6 +329,7 @@ http {
         listen {{ include "qdrant.proxy.listen" (dict "root" . "port" 6333) }};
         {{- include "qdrant.proxy.accessLogs" (dict "root" . "api" "rest") | nindent 8 }}
         add_header X-Request-Id $id always;
+        add_header Retry-After $retry_after always;
         {{- range $name, $value := include "qdrant.proxy.headers" . | fromJson }}
         add_header {{ $name }} {{ $value | quote }} always;
         proxy_hide_header {{ $name }};
@@ -370,7 +385,7 @@ http {
             proxy_pass {{ include "qdrant.scheme" . }}://rest/readyz;
         }
         # Snapshots have any size, and take their time.
-        location ~ /snapshots(/|$) {
+        location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
             client_max_body_size 0;
             proxy_read_timeout 1h;
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
@@ -401,6 +416,9 @@ http {
             add_header X-Request-Id $id always;
             add_header grpc-status {{ $number }} always;
             add_header grpc-message "{{ trimPrefix (printf "%s " $number) $code }}" always;
+            {{- if has 429 $statuses }}
+            add_header retry-after 1 always;
+            {{- end }}
             return 200 "";
         }
         {{- end }}
@@ -414,6 +432,11 @@ http {
         {{- if $secure }}
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
         {{- end }}
+        # Snapshots take their time, as on REST.
+        location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {
+            grpc_read_timeout 1h;
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+        }
         {{- if $proxy.administration }}
         location / {
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
@@ -423,7 +446,7 @@ http {
             return 403;
         }
         # The same as REST allows. qdrant.StorageRead, for example, returns the files of the storage.
-        location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|qdrant\.Snapshots/(Create|List|Delete)$|grpc\.(health|reflection)\.) {
+        location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|grpc\.(health|reflection)\.) {
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
         }
         {{- end }}

@@ -1,15 +1,17 @@
 {{/*
-The ports for clients: REST and gRPC. nodePorts is optional.
+The ports for clients: REST and gRPC. nodePorts is optional, and proxy is true for a Service of the proxy.
 Usage: {{ include "qdrant.service.clientPorts" (dict "root" . "nodePorts" .Values.service.nodePorts) }}
 */}}
 {{- define "qdrant.service.clientPorts" -}}
 {{- if not .root }}{{ fail "qdrant.service.clientPorts: needs root" }}{{ end -}}
 {{- $nodePorts := .nodePorts | default dict -}}
+{{- $protocols := include "qdrant.mesh.protocols" . | fromJson -}}
 - {name: http, port: 6333, targetPort: http, protocol: TCP
+  {{- with $protocols.http }}, appProtocol: {{ . | quote }}{{ end }}
   {{- with $nodePorts.http }}, nodePort: {{ int . }}{{ end }}}
 - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP
   {{- with $nodePorts.grpc }}, nodePort: {{ int . }}{{ end }}
-  {{- with .root.Values.service.grpcAppProtocol }}, appProtocol: {{ . | quote }}{{ end }}}
+  {{- with .root.Values.service.grpcAppProtocol | default $protocols.grpc }}, appProtocol: {{ . | quote }}{{ end }}}
 {{- end }}
 
 {{/* The address families, which are the same for every Service. */}}

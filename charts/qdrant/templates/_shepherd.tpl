@@ -228,8 +228,8 @@ containers mount the volume, so every user in them may read it; with another mod
           items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
 {{- end }}
 
-{{/* Egress to the DNS servers, for every pod. No ports are no rule: a rule without ports would open all of them. */}}
-{{- define "qdrant.dnsEgress" -}}
+{{/* Egress for every pod: to the DNS servers, and to a mesh. No ports are no rule: one without ports would open all. */}}
+{{- define "qdrant.commonEgress" -}}
 {{- if .Values.networkPolicy.dnsPorts -}}
 - ports:
     {{- range .Values.networkPolicy.dnsPorts }}
@@ -241,6 +241,7 @@ containers mount the volume, so every user in them may read it; with another mod
     {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- end }}
+{{- include "qdrant.mesh.egress" . }}
 {{- end }}
 
 {{/* Egress to the REST API of the servers. */}}
@@ -277,7 +278,7 @@ podSelector:
 # Nothing connects to it.
 policyTypes: [Ingress, Egress]
 egress:
-  {{- include "qdrant.dnsEgress" .root | nindent 2 }}
+  {{- include "qdrant.commonEgress" .root | nindent 2 }}
   {{- include "qdrant.shepherd.apiServerEgress" .root | nindent 2 }}
 {{- end }}
 

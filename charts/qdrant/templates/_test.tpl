@@ -6,7 +6,7 @@ set -uo pipefail
 fail() { echo "FAIL: $*"; exit 1; }
 
 # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-key=${API_KEY:-}
+IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
 request() {
   local method=$1 host=$2 path=$3 body=${4:-} status line answer
   exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }

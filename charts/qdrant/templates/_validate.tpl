@@ -168,7 +168,7 @@ changes nothing if a rule fails.
 {{- end -}}
 {{- end -}}
 
-{{- range $path, $resources := dict "resources" $v.resources "shepherd.resources" $v.shepherd.resources "shepherd.tend.resources" $v.shepherd.tend.resources "helmTest.resources" $v.helmTest.resources "proxy.resources" $v.proxy.resources "backup.resources" $v.backup.resources "backup.verify.resources" $v.backup.verify.resources -}}
+{{- range $path, $resources := dict "resources" $v.resources "shepherd.resources" $v.shepherd.resources "shepherd.tend.resources" $v.shepherd.tend.resources "helmTest.resources" $v.helmTest.resources "proxy.resources" $v.proxy.resources "backup.resources" (include "qdrant.backup.resources" . | fromYaml) "backup.verify.resources" $v.backup.verify.resources -}}
 {{- $set := include "qdrant.resources" $resources | fromYaml -}}
 {{- $limits := get $set "limits" | default dict -}}
 {{- $requests := get $set "requests" | default dict -}}
@@ -239,7 +239,10 @@ changes nothing if a rule fails.
 {{- if or (lt $part 5242880.0) (gt $part 5368709120.0) -}}
 {{- $wrong = append $wrong "backup.partSize: S3 refuses such parts; set it to a size from 5Mi to 5Gi" -}}
 {{- end -}}
-{{- if and $v.backup.verify.enabled (eq ($v.backup.verify.namespace | default .Release.Namespace) .Release.Namespace) -}}
+{{- if and $v.backup.store.pathStyle $v.backup.store.virtualHostedStyle -}}
+{{- $wrong = append $wrong "backup.store.virtualHostedStyle: conflicts with backup.store.pathStyle; set only one of them" -}}
+{{- end -}}
+{{- if and $v.backup.verify.enabled (not $v.backup.sharedSecret) (eq ($v.backup.verify.namespace | default .Release.Namespace) .Release.Namespace) -}}
 {{- $wrong = append $wrong "backup.verify.namespace: with an identity in its namespace, the release could read all old backups; set it to another namespace" -}}
 {{- end -}}
 {{- end -}}
@@ -305,7 +308,7 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "proxy.proxyProtocol: the proxy takes the client's address only from networks that it trusts; add that of the load balancer to proxy.trustedNetworks" -}}
 {{- end -}}
 {{- end -}}
-{{- if gt (len $v.collection.quantization) 1 -}}
+{{- if gt (without (values $v.collection.quantization) nil | len) 1 -}}
 {{- $wrong = append $wrong (printf "collection.quantization: the server uses only one method, and there are %s; set all but one to null" (keys $v.collection.quantization | sortAlpha | join " and ")) -}}
 {{- end -}}
 {{- if and $v.auth.enforceInternal (not (include "qdrant.auth.secretName" .)) -}}
@@ -316,7 +319,7 @@ changes nothing if a rule fails.
 {{- if eq (toString .name) "QDRANT__SERVICE__API_KEY" -}}{{- $keyed = true -}}{{- end -}}
 {{- end -}}
 {{- if not $keyed -}}
-{{- range $path, $exposed := dict "loadBalancer.enabled" $v.loadBalancer.enabled "ingress.enabled" $v.ingress.enabled "gateway.httpRoute.enabled" $v.gateway.httpRoute.enabled "gateway.grpcRoute.enabled" $v.gateway.grpcRoute.enabled "service.type" (eq $v.service.type "NodePort") -}}
+{{- range $path, $exposed := dict "loadBalancer.enabled" $v.loadBalancer.enabled "ingress.enabled" $v.ingress.enabled "ingress.grpc.enabled" $v.ingress.grpc.enabled "gateway.httpRoute.enabled" $v.gateway.httpRoute.enabled "gateway.grpcRoute.enabled" $v.gateway.grpcRoute.enabled "service.type" (eq $v.service.type "NodePort") -}}
 {{- if $exposed -}}
 {{- $wrong = append $wrong (printf "%s: would expose a server without an API key; set auth.existingSecret" $path) -}}
 {{- end -}}
@@ -350,7 +353,17 @@ changes nothing if a rule fails.
 {{- if and $v.ingress.enabled (not $v.ingress.hosts) -}}
 {{- $wrong = append $wrong "ingress.hosts: an Ingress without hosts routes no requests; add a host, such as {host: qdrant.example.org}" -}}
 {{- end -}}
-{{- range $name, $route := $v.gateway -}}
+{{- if and $v.ingress.grpc.enabled (not $v.ingress.grpc.hosts) -}}
+{{- $wrong = append $wrong "ingress.grpc.hosts: an Ingress without hosts routes no requests; add a host, such as {host: grpc.example.org}" -}}
+{{- end -}}
+{{- if and $v.gateway.backendTLSPolicy.enabled (include "qdrant.entrance.tls" .) -}}
+{{- if and $v.proxy.enabled (not $v.gateway.backendTLSPolicy.hostname) -}}
+{{- $wrong = append $wrong "gateway.backendTLSPolicy.hostname: the gateway checks the certificate of the proxy; set it to a name in proxy.tls.existingSecret" -}}
+{{- else if not (or $v.proxy.enabled $v.shepherd.enabled $v.gateway.backendTLSPolicy.caConfigMap) -}}
+{{- $wrong = append $wrong "gateway.backendTLSPolicy.caConfigMap: without shepherd, no ConfigMap has the CA; set it to one with the entry ca.crt" -}}
+{{- end -}}
+{{- end -}}
+{{- range $name, $route := pick $v.gateway "httpRoute" "grpcRoute" -}}
 {{- if and $route.enabled (not $route.parentRefs) -}}
 {{- $wrong = append $wrong (printf "gateway.%s.parentRefs: a route without a gateway routes no requests; add a gateway, such as {name: my-gateway}" $name) -}}
 {{- end -}}

@@ -31,6 +31,11 @@ spec:
         rules:
           - action: Ignore
             onPodConditions: [{type: DisruptionTarget, status: "True"}]
+          {{- if eq .command "backup" }}
+          # After a partial backup, each attempt would store another full copy of the other collections.
+          - action: FailJob
+            onExitCodes: {containerName: backup, operator: In, values: [3]}
+          {{- end }}
       {{- if $verify }}
       # The scratch volume goes only with the pod. The result is in the store.
       ttlSecondsAfterFinished: 3600
@@ -59,7 +64,7 @@ spec:
                 {{- end }}
                 {{- include "qdrant.backup.env" (dict "root" $ "command" .command) | nindent 16 }}
               resources:
-                {{- include "qdrant.resources" $.Values.backup.resources | nindent 16 }}
+                {{- include "qdrant.backup.resources" $ | nindent 16 }}
               securityContext:
                 {{- toYaml $.Values.securityContext | nindent 16 }}
               volumeMounts:

@@ -12,7 +12,7 @@ spec:
   # Nothing connects to it.
   policyTypes: [Ingress, Egress]
   egress:
-    {{- include "qdrant.dnsEgress" $ | nindent 4 }}
+    {{- include "qdrant.commonEgress" $ | nindent 4 }}
     {{- include "qdrant.backup.egress" $ | nindent 4 }}
     {{- if ne .command "verify" }}
     {{- include "qdrant.shepherd.apiServerEgress" $ | nindent 4 }}

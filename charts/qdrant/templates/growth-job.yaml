@@ -37,6 +37,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: {{ include "qdrant.fullname" $ | quote }}}
             - {name: SHEPHERD_TEMPLATES, value: {{ join "," $templates | quote }}}
+            - {name: SHEPHERD_REPLICAS, value: {{ include "qdrant.replicas" $ | default "1" | quote }}}
             {{- /* A rollback must work although the claims have grown since. */}}
             - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: {{ or (eq $event "rollback") $.Values.persistence.growth.newClaimsOnly | quote }}}
           {{- include "qdrant.hook.container" $ | nindent 10 }}

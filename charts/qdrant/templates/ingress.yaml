@@ -1,11 +1,14 @@
-{{- with .Values.ingress }}
+{{- range $port := list "http" "grpc" }}
+{{- $grpc := eq $port "grpc" }}
+{{- with $grpc | ternary $.Values.ingress.grpc $.Values.ingress }}
 {{- if .enabled }}
+---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  {{- include "qdrant.metadata" (dict "root" $ "name" (include "qdrant.fullname" $) "annotations" .annotations) | nindent 2 }}
+  {{- include "qdrant.metadata" (dict "root" $ "name" (print (include "qdrant.fullname" $) ($grpc | ternary "-grpc" "")) "annotations" .annotations) | nindent 2 }}
 spec:
-  {{- with .className }}
+  {{- with .className | default $.Values.ingress.className }}
   ingressClassName: {{ . | quote }}
   {{- end }}
   {{- with .tls }}
@@ -24,8 +27,9 @@ spec:
               service:
                 name: {{ .serviceName | default (include "qdrant.entrance.name" $) | quote }}
                 port:
-                  name: {{ .port | default "http" | quote }}
+                  name: {{ .port | default $port | quote }}
           {{- end }}
     {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -82,7 +82,7 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   egress:
-    {{- include "qdrant.dnsEgress" $ | nindent 4 }}
+    {{- include "qdrant.commonEgress" $ | nindent 4 }}
     {{- if $.Values.cluster.enabled }}
     - to:
         - podSelector:

@@ -13,7 +13,7 @@ spec:
       {{- include "qdrant.proxy.selectorLabels" . | nindent 6 }}
   template:
     metadata:
-      {{- $metadata := include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.proxy.selectorLabels" "port" (include "qdrant.proxy.measured" . | empty | ternary 0 6338)) | fromYaml }}
+      {{- $metadata := include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.proxy.selectorLabels" "proxy" true "port" (include "qdrant.proxy.measured" . | empty | ternary 0 6338)) | fromYaml }}
       {{- /* nginx reads its configuration only when it starts. */}}
       {{- $_ := set $metadata "annotations" (merge (dict "checksum/config" (include "qdrant.proxy.config" . | sha256sum)) ($metadata.annotations | default dict)) }}
       {{- toYaml $metadata | nindent 6 }}

@@ -27,7 +27,7 @@ spec:
     {{- end }}
   {{- end }}
   egress:
-    {{- include "qdrant.dnsEgress" . | nindent 4 }}
+    {{- include "qdrant.commonEgress" . | nindent 4 }}
     - to:
         - podSelector:
             matchLabels:

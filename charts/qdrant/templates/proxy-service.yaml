@@ -6,10 +6,11 @@ metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.proxy.name" .) "labels" (include "qdrant.proxy.selectorLabels" . | fromYaml)) | nindent 2 }}
 spec:
   {{- include "qdrant.service.families" . | nindent 2 }}
+  {{- include "qdrant.service.affinity" . | nindent 2 }}
   selector:
     {{- include "qdrant.proxy.selectorLabels" . | nindent 4 }}
   ports:
-    {{- include "qdrant.service.clientPorts" (dict "root" .) | nindent 4 }}
+    {{- include "qdrant.service.clientPorts" (dict "root" . "proxy" true) | nindent 4 }}
     {{- if include "qdrant.proxy.measured" . }}
     - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
     {{- end }}

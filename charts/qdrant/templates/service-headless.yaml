@@ -12,7 +12,8 @@ spec:
   ports:
     {{- include "qdrant.service.clientPorts" (dict "root" .) | nindent 4 }}
     {{- if .Values.cluster.enabled }}
-    - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
+    - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP
+      {{- with (include "qdrant.mesh.protocols" (dict "root" .) | fromJson).p2p }}, appProtocol: {{ . }}{{ end }}}
     {{- end }}
     {{- if .Values.metrics.enabled }}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}

@@ -21,5 +21,5 @@ spec:
   selector:
     {{- include "qdrant.entrance.selectorLabels" . | nindent 4 }}
   ports:
-    {{- include "qdrant.service.clientPorts" (dict "root" .) | nindent 4 }}
+    {{- include "qdrant.service.clientPorts" (dict "root" . "proxy" $.Values.proxy.enabled) | nindent 4 }}
 {{- end }}

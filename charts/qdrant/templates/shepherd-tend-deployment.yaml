@@ -111,7 +111,7 @@ spec:
         # The access key, without the signing key. tend must run without them too.
         - name: backup
           secret:
-            secretName: {{ .Values.backup.existingSecret | quote }}
+            secretName: {{ .Values.backup.sharedSecret | default .Values.backup.existingSecret | quote }}
             optional: true
             items:
               {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN" }}

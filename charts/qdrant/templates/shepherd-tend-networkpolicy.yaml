@@ -16,7 +16,7 @@ spec:
         - {port: 6338, protocol: TCP}
   {{- end }}
   egress:
-    {{- include "qdrant.dnsEgress" . | nindent 4 }}
+    {{- include "qdrant.commonEgress" . | nindent 4 }}
     {{- include "qdrant.shepherd.serverEgress" . | nindent 4 }}
     {{- if .Values.backup.enabled }}
     {{- include "qdrant.backup.egress" . | nindent 4 }}

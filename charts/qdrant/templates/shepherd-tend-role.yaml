@@ -61,6 +61,10 @@ rules:
     resources: [leases]
     resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
     verbs: [get, update]
+  # Argo CD does not apply Leases, so tend creates those that are missing. RBAC cannot limit this verb by name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
   # The holder of the stop permit, for `shepherd status`.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -72,14 +76,22 @@ rules:
     resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
     verbs: [get, update]
   {{- if .Values.backup.enabled }}
-  # The reports of the Jobs for backups.
+  # The Lease and the reports of the Jobs for backups.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
+    verbs: [get]
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ include "qdrant.backup.name" . | quote }}]
     verbs: [get]
   {{- end }}
   {{- if .Values.volumeSnapshots.enabled }}
-  # The sets of volume snapshots, and the reports of their Job.
+  # The sets of volume snapshots, and the Lease and the reports of their Job.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [{{ include "qdrant.volumeSnapshots.name" . | quote }}]
+    verbs: [get]
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [list]

@@ -30,7 +30,7 @@ spec:
       labels:
         # No chart version: an upgrade of the chart that does not change the pods must not restart them.
         {{- include "qdrant.selectorLabels" . | nindent 8 }}
-        {{- with mergeOverwrite (dict) .Values.commonLabels .Values.podLabels }}
+        {{- with include "qdrant.podLabels" . | fromJson }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
@@ -38,7 +38,7 @@ spec:
         {{- with .Values.auth.revision | toString }}
         checksum/auth-revision: {{ . | sha256sum }}
         {{- end }}
-        {{- mergeOverwrite (include "qdrant.pod.annotations" . | fromYaml) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- mergeOverwrite (include "qdrant.pod.annotations" . | fromYaml) (include "qdrant.podAnnotations" (dict "root" .) | fromJson) | toYaml | nindent 8 }}
     spec:
       {{- include "qdrant.pod" . | nindent 6 }}
   # The same names as in the official chart, so that its claims can be used.

@@ -11,7 +11,7 @@ spec:
   # Nothing connects to it.
   policyTypes: [Ingress, Egress]
   egress:
-    {{- include "qdrant.dnsEgress" . | nindent 4 }}
+    {{- include "qdrant.commonEgress" . | nindent 4 }}
     - to:
         - podSelector:
             matchLabels:

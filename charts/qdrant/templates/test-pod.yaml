@@ -9,9 +9,9 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- /* Other labels than those of the selector, so that the Services do not select this pod. */}}
-    {{- mergeOverwrite (include "qdrant.labels" . | fromYaml) .Values.commonLabels .Values.podLabels (include "qdrant.test.labels" . | fromYaml) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "qdrant.labels" . | fromYaml) (include "qdrant.podLabels" . | fromJson) (include "qdrant.test.labels" . | fromYaml) | toYaml | nindent 4 }}
   annotations:
-    {{- merge (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation") .Values.podAnnotations .Values.commonAnnotations | toYaml | nindent 4 }}
+    {{- merge (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation") (include "qdrant.podAnnotations" (dict "root" .) | fromJson) .Values.commonAnnotations | toYaml | nindent 4 }}
 spec:
   {{- include "qdrant.helper.podOptions" . | nindent 2 }}
   restartPolicy: Never

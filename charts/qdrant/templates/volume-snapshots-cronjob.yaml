@@ -38,6 +38,8 @@ spec:
                 {{- include "qdrant.backup.variables" (merge (include "qdrant.backup.retention" . | fromYaml) (dict
                   "VOLUME_SNAPSHOT_OBJECT" (include "qdrant.volumeSnapshots.name" $)
                   "CLASS" .className
+                  "SCHEDULE" .schedule
+                  "READY_WITHIN" (and .readyWithin (include "qdrant.seconds" .readyWithin))
                   "PATIENCE" (include "qdrant.seconds" .patience))) | nindent 16 }}
                 {{- end }}
               # It reads as much of the cluster as tend does.

@@ -5,6 +5,7 @@
 //	v1/data/ID/NAME-RANDOM.ids1.zst.age      a list of its ids
 //	v1/data/ID/contents-RANDOM.json.zst.age  Contents
 //	v1/progress/ID/NAME.json                 a shard is stored; for a backup that continues
+//	v1/progress/ID/CLUSTER.cluster           which cluster takes the backup; written first
 //	v1/manifests/ID.json                     Manifest
 //	v1/verified/ID/TIME.json                 Verification
 //	v1/fingerprints/ID.json                  Fingerprints, of the first verification
@@ -49,7 +50,7 @@ func file(folder string, id ID) string { return folder + string(id) + ".json" }
 
 func under(folder string, id ID) string { return folder + string(id) + "/" }
 
-// Catalog has the backups of one cluster.
+// Catalog has the backups under one prefix.
 type Catalog struct {
 	Store *store.Store
 	Keys  Keys
@@ -60,6 +61,8 @@ type Backup struct {
 	Manifest
 	// Invalid says why the manifest cannot be trusted. Then only ID and Started are set.
 	Invalid string `json:"invalid,omitempty"`
+	// Missing is true if the store has lost some of its objects.
+	Missing bool `json:"objectsMissing,omitempty"`
 	// Verification is the latest one, or nil.
 	Verification *Verification `json:"verification,omitempty"`
 	// Fingerprinted is true if any verification has passed, Accepted if a person has accepted a shrink.
@@ -69,16 +72,28 @@ type Backup struct {
 
 // Verified reports whether the latest verification passed.
 func (b Backup) Verified() bool {
-	return b.Invalid == "" && b.Verification != nil && b.Verification.Problem == ""
+	return b.Problem() == "" && b.Verification != nil && b.Verification.Problem == ""
 }
 
 // Problem returns what is known to be wrong with the backup, or "".
 func (b Backup) Problem() string {
-	if b.Invalid == "" && b.Verification != nil && !b.Verification.Inconclusive {
-		return b.Verification.Problem
+	switch v := b.Verification; {
+	case b.Invalid != "":
+		return b.Invalid
+	case v != nil && v.Problem != "" && !v.Inconclusive:
+		return v.Problem
+	case b.Missing:
+		return "it is damaged: objects are missing"
+	default:
+		return ""
 	}
-	return b.Invalid
 }
+
+// Whole reports whether the backup is a recovery point of all collections.
+func (b Backup) Whole() bool { return b.Problem() == "" && b.Failed == 0 }
+
+// WholeAndVerified reports whether the backup is a proven recovery point of all collections.
+func (b Backup) WholeAndVerified() bool { return b.Whole() && b.Verified() }
 
 // Backups are in order of their starts, the oldest first.
 type Backups []Backup
@@ -149,7 +164,11 @@ func (c Catalog) read(ctx context.Context, b *Backup, verification string) error
 	case m.ID != b.ID || m.Started.Sub(b.Started).Abs() > time.Second:
 		b.Invalid = "its manifest is that of another backup"
 	default:
-		b.Manifest = m
+		sizes, err := c.Sizes(ctx, b.ID)
+		if err != nil {
+			return err
+		}
+		b.Manifest, b.Missing = m, sizes[m.Contents.Key] != m.Contents.Stored || total(sizes) < max(m.Listed, m.Stored+m.Contents.Stored)
 	}
 	if verification == "" {
 		return nil
@@ -163,43 +182,15 @@ func (c Catalog) read(ctx context.Context, b *Backup, verification string) error
 	return nil
 }
 
-// Unfinished returns the backups that have objects and no manifest, the oldest first, and the newest ID that has one.
-func (c Catalog) Unfinished(ctx context.Context) (ids []ID, newest ID, err error) {
-	names, err := c.Store.Folders(ctx, data)
-	if err != nil {
-		return nil, "", err
-	}
-	complete, err := c.lastKeys(ctx, manifests)
-	if err != nil {
-		return nil, "", err
-	}
-	for _, name := range slices.Sorted(slices.Values(names)) {
-		if id := ID(name); complete[id] != "" {
-			newest = id
-		} else if !id.Time().IsZero() {
-			ids = append(ids, id)
-		}
-	}
-	return ids, newest, nil
-}
-
-// Abandoned returns the unfinished backups that never had a manifest. One whose manifest is hidden by a delete marker
-// can be brought back.
-func (c Catalog) Abandoned(ctx context.Context) ([]ID, error) {
-	ids, _, err := c.Unfinished(ctx)
-	if err != nil || len(ids) == 0 {
-		return nil, err
-	}
-	versions, err := c.Store.Versions(ctx, manifests)
-	return slices.DeleteFunc(ids, func(id ID) bool {
-		return slices.ContainsFunc(versions, func(o store.Object) bool { return o.Key == file(manifests, id) })
-	}), err
-}
-
 // Write stores what produce writes as a new object of a backup. kind is the extension of the stream, such as ".tar".
-func (c Catalog) Write(ctx context.Context, id ID, name, kind string, format archive.Format, produce func(io.Writer) error) (o Object, err error) {
+func (c Catalog) Write(ctx context.Context, id ID, name, kind string, format archive.Format, produce func(io.Writer) error) (Object, error) {
+	return c.WriteSized(ctx, id, name, kind, 0, format, produce)
+}
+
+// WriteSized is Write for a stream of up to so many bytes.
+func (c Catalog) WriteSized(ctx context.Context, id ID, name, kind string, most int64, format archive.Format, produce func(io.Writer) error) (o Object, err error) {
 	o.Key = under(data, id) + name + "-" + random() + kind + format.Extension()
-	o.Stored, err = c.Store.Upload(ctx, o.Key, func(to io.Writer) (err error) {
+	o.Stored, err = c.Store.UploadSized(ctx, o.Key, most, func(to io.Writer) (err error) {
 		o.Digest, err = format.Pack(to, produce)
 		return err
 	})
@@ -223,12 +214,15 @@ func (c Catalog) Sizes(ctx context.Context, id ID) (map[string]int64, error) {
 	return sizes, err
 }
 
-// CheckObjects returns an error that names the first shard whose object is missing or has another size.
-func (c Catalog) CheckObjects(ctx context.Context, id ID, collections []Collection) error {
-	sizes, err := c.Sizes(ctx, id)
-	if err != nil {
-		return err
+func total(sizes map[string]int64) (bytes int64) {
+	for _, size := range sizes {
+		bytes += size
 	}
+	return bytes
+}
+
+// CheckObjects returns an error that names the first shard whose object is missing or has another size.
+func (c Catalog) CheckObjects(sizes map[string]int64, collections ...Collection) error {
 	for _, collection := range collections {
 		for _, s := range collection.Shards {
 			if key := s.missing(sizes); key != "" {
@@ -272,7 +266,11 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 // Commit completes a backup whose shards are all in the store.
 func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.Format) error {
 	id := contents.Summary.ID
-	if err := c.CheckObjects(ctx, id, contents.Collections); err != nil {
+	sizes, err := c.Sizes(ctx, id)
+	if err != nil {
+		return err
+	}
+	if err := c.CheckObjects(sizes, contents.Collections...); err != nil {
 		return err
 	}
 	object, err := c.Write(ctx, id, "contents", ".json", format, func(to io.Writer) error { return json.NewEncoder(to).Encode(contents) })
@@ -282,7 +280,7 @@ func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.F
 	if object.Bytes > maxLarge {
 		return fmt.Errorf("the description of the collections has more than %d MiB, which a restore would refuse", maxLarge>>20)
 	}
-	return c.putSigned(ctx, file(manifests, id), Manifest{Summary: contents.Summary, Contents: object})
+	return c.putSigned(ctx, file(manifests, id), Manifest{Summary: contents.Summary, Contents: object, Listed: total(sizes) + object.Stored})
 }
 
 // Contents reads the contents of a backup.
@@ -336,7 +334,7 @@ func (c Catalog) AcceptShrink(ctx context.Context, id ID) error {
 }
 
 // Delete deletes a backup. The manifest goes first, so that no part of a backup passes for a whole one. The data goes
-// last, so that Unfinished finds the rest after an interruption.
+// last, so that Runs finds the rest after an interruption.
 func (c Catalog) Delete(ctx context.Context, id ID) error {
 	for _, folder := range []string{manifests, progress, verified, fingerprints, accepted, data} {
 		if err := c.Store.Delete(ctx, folder+string(id)); err != nil {
@@ -344,11 +342,6 @@ func (c Catalog) Delete(ctx context.Context, id ID) error {
 		}
 	}
 	return nil
-}
-
-// AbortUploads deletes the parts that processes left which were killed before a time.
-func (c Catalog) AbortUploads(ctx context.Context, before time.Time) (int, error) {
-	return c.Store.AbortUploads(ctx, data, before)
 }
 
 func (c Catalog) putSigned(ctx context.Context, key string, document any) error {

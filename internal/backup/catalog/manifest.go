@@ -36,6 +36,10 @@ func (id ID) Time() time.Time {
 // Summary is what everybody who can read the bucket may know about a backup. It has no names.
 type Summary struct {
 	ID ID `json:"id"`
+	// Cluster identifies the source. It is empty if an earlier release has taken the backup.
+	Cluster string `json:"cluster,omitempty"`
+	// Failed counts the collections that could not be copied. With any, the backup is partial.
+	Failed int `json:"failedCollections,omitempty"`
 	// The backup has every write that was acknowledged before Started, and none that was sent after Ended.
 	Started time.Time `json:"started"`
 	Ended   time.Time `json:"ended"`
@@ -70,6 +74,8 @@ type Manifest struct {
 	Summary
 	// Contents is the object with the Contents, which is encrypted as the shards are.
 	Contents Object `json:"contents"`
+	// Listed counts the bytes of all its data objects, also those of failed attempts, which could hide a loss from Stored.
+	Listed int64 `json:"listed,omitempty"`
 }
 
 // Object is a packed stream in the store.
@@ -84,6 +90,8 @@ type Contents struct {
 	// Summary repeats that of the manifest, so that a change to either is noticed.
 	Summary     Summary      `json:"summary"`
 	Collections []Collection `json:"collections"`
+	// Failed has the error of each collection that a partial backup lacks.
+	Failed map[string]string `json:"failed,omitempty"`
 }
 
 // Collection is a collection in a backup.

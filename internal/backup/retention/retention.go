@@ -21,7 +21,7 @@ type Policy struct {
 	MaxShrink int
 }
 
-// Backup is a complete backup.
+// Backup is a finished backup.
 type Backup struct {
 	ID     string
 	At     time.Time
@@ -33,6 +33,10 @@ type Backup struct {
 	Accepted bool
 	// Unknown: its manifest cannot be trusted, perhaps only because the keys have changed. It never expires.
 	Unknown bool
+	// Partial: it lacks collections, so it never takes the place of a backup that has all.
+	Partial bool
+	// Cluster is its source; empty if that is not known.
+	Cluster string
 }
 
 // Doubt is the reason for which nothing expires.
@@ -49,10 +53,30 @@ const maxSkew = 5 * time.Minute
 // Expired returns the IDs of the backups that no rule keeps, or a *Doubt. Backups are in order of time, the oldest first.
 // skew is how far now is ahead of the clock of the store.
 func (p Policy) Expired(backups []Backup, now time.Time, skew time.Duration) ([]string, error) {
-	if doubt := p.doubt(backups, now, skew); doubt != nil {
+	whole := where(backups, func(b Backup) bool { return !b.Partial })
+	if len(whole) == 0 && len(backups) > 0 {
+		return nil, &Doubt{"stale", "all backups are partial; repair or exclude the collections that fail, and take a new one"}
+	}
+	if doubt := p.doubt(whole, now, skew); doubt != nil {
 		return nil, doubt
 	}
+	ofWhole, ofAll := sparingAcceptance(whole, p.unkept(whole, now)), p.unkept(backups, now)
 	var expired []string
+	for _, b := range backups {
+		// Until a whole backup follows, each partial one may have the newest copy of a collection.
+		if slices.Contains(ofWhole, b.ID) || b.Partial && slices.Contains(ofAll, b.ID) && b.At.Before(whole[len(whole)-1].At) {
+			expired = append(expired, b.ID)
+		}
+	}
+	return expired, nil
+}
+
+func where(backups []Backup, meets func(Backup) bool) []Backup {
+	return slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !meets(b) })
+}
+
+// unkept returns the IDs of the backups that no rule keeps.
+func (p Policy) unkept(backups []Backup, now time.Time) (expired []string) {
 	last, days, weeks := quota{left: max(1, p.Last)}, quota{left: p.Daily}, quota{left: p.Weekly}
 	// A verification may fail for a reason of its own, so the newest backup that ever passed stays too.
 	verified, onceVerified := quota{left: 1}, quota{left: 1}
@@ -72,7 +96,7 @@ func (p Policy) Expired(backups []Backup, now time.Time, skew time.Duration) ([]
 		}
 	}
 	slices.Reverse(expired)
-	return sparingAcceptance(backups, expired), nil
+	return expired
 }
 
 // sparingAcceptance keeps the backup with the latest acceptance as long as an earlier one stays. Without it, the same

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -100,4 +101,25 @@ func TestRandomHistories(t *testing.T) {
 	})
 	assert.Len(t, doubts, 4, "%v", doubts)
 	assert.Greater(t, deleted, 1000)
+}
+
+func TestPartialBackupsAndClusters(t *testing.T) {
+	t.Parallel()
+	// A history has a backup each day: a letter is its cluster, - is none, and a capital is a partial one.
+	for history, want := range map[string]string{
+		"aaaa": "[0 1]", "aaAAA": "[]", "aAAa": "[1]", "AAAA": "[]",
+		"abbbb": "[1 2]", "---aa": "[0 1 2]", "---aab": "[0 1]", "-a-a-aa": "[0 1 3]",
+	} {
+		var backups []Backup
+		for i, letter := range history {
+			cluster := strings.Trim(strings.ToLower(string(letter)), "-")
+			backups = append(backups, Backup{ID: fmt.Sprint(i), At: monday.AddDate(0, 0, i), Cluster: cluster, Partial: letter == 'A'})
+		}
+		expired, _ := Policy{Last: 2, StaleAfter: 30 * day}.ExpiredByCluster(backups, monday.AddDate(0, 0, len(history)), 0)
+		var ids []string
+		for _, b := range expired {
+			ids = append(ids, b.ID)
+		}
+		assert.Equal(t, want, fmt.Sprint(ids), history)
+	}
 }

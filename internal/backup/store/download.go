@@ -62,7 +62,7 @@ func (d *download) connect(attempt context.Context) (err error) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	defer context.AfterFunc(attempt, cancel)()
 	d.cancel = cancel
-	d.body, _, _, err = d.store.core.GetObject(ctx, d.store.config.Bucket, d.store.config.Prefix+d.key, options) //nolint:contextcheck // see above
+	d.body, _, _, err = d.store.client.Load().GetObject(ctx, d.store.config.Bucket, d.store.config.Prefix+d.key, options) //nolint:contextcheck // see above
 	return err
 }
 

@@ -6,13 +6,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
+	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,16 +24,19 @@ import (
 
 // Config says where the objects are.
 type Config struct {
-	// Endpoint is a URL; empty means Amazon S3. Without a Region, the store is asked for it.
+	// Endpoint is a URL; empty means Amazon S3. Without a Region, the store is asked for it, Amazon first in AWS_REGION.
 	Endpoint, Region string
 	// Prefix is a folder of the Bucket; all keys of this package are relative to it.
 	Bucket, Prefix string
-	// PathStyle puts the bucket into the path of requests, also where the store is known to take host names.
-	PathStyle bool
+	// PathStyle puts the bucket into the path of requests, also where the store is known to take host names. VirtualHostedStyle
+	// puts it into the host name. With neither, the endpoint decides.
+	PathStyle, VirtualHostedStyle bool
+	// IPv4Only avoids Amazon's dual-stack hosts, which are used without an Endpoint.
+	IPv4Only bool
 	// CA has further certificate authorities as PEM. KMSKey turns on SSE-KMS with this key.
 	CA, KMSKey  string
 	Credentials Credentials
-	// PartSize is the size of the parts of an upload in bytes; 0 means DefaultPartSize.
+	// PartSize is the least size of the parts of an upload in bytes; 0 means DefaultPartSize.
 	PartSize int64
 	// Patience is how long a call is repeated. One attempt may take half of it. 0 means four minutes, because Qdrant ends
 	// a snapshot that nobody has read for five.
@@ -47,15 +50,20 @@ var (
 	ErrNotFound = errors.New("the object does not exist")
 	ErrDenied   = errors.New("check the credentials and their policy")
 	ErrLocked   = errors.New("object lock protects it")
+	ErrTooLarge = fmt.Errorf("it has more than %d parts; raise --part-size (backup.partSize)", maxParts)
 )
+
+// CallError is the error of a call to the store.
+type CallError struct{ error }
+
+func (e CallError) Unwrap() error { return e.error }
 
 // Store is a folder of a bucket.
 type Store struct {
 	config  Config
-	core    *minio.Core
+	client  atomic.Pointer[client]
 	options minio.PutObjectOptions
 	clock   *clock
-	parts   sync.Pool
 }
 
 // New returns a store without calling it.
@@ -67,28 +75,19 @@ func New(c Config) (*Store, error) {
 	if c.PartSize < MinPartSize {
 		return nil, fmt.Errorf("parts of %d bytes are too small: S3 needs 5 MiB", c.PartSize)
 	}
-	endpoint, err := url.Parse(cmp.Or(c.Endpoint, "https://s3.amazonaws.com"))
-	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || strings.Trim(endpoint.Path, "/") != "" {
-		return nil, fmt.Errorf("the endpoint %q is not of the form https://HOST[:PORT]", c.Endpoint)
-	}
 	transport, err := newTransport(c.CA)
 	if err != nil {
 		return nil, err
 	}
 	// The store checks Content-MD5, so a second hash of each body would only cost time.
 	s := &Store{config: c, clock: &clock{next: transport}, options: minio.PutObjectOptions{DisableContentSha256: true}}
-	s.parts.New = func() any { return new(make([]byte, c.PartSize)) }
 	if c.KMSKey != "" {
 		if s.options.ServerSideEncryption, err = encrypt.NewSSEKMS(c.KMSKey, nil); err != nil {
 			return nil, fmt.Errorf("using KMS key %s: %w", c.KMSKey, err)
 		}
 	}
-	options := &minio.Options{Creds: c.Credentials.provider(), Secure: endpoint.Scheme == "https", Region: c.Region, Transport: s.clock, MaxRetries: 1}
-	if c.PathStyle {
-		options.BucketLookup = minio.BucketLookupPath
-	}
-	if s.core, err = minio.NewCore(endpoint.Host, options); err != nil {
-		return nil, fmt.Errorf("using the endpoint %s: %w", endpoint, err)
+	if err := s.connect(c.firstRegion()); err != nil {
+		return nil, err
 	}
 	return s, nil
 }
@@ -132,13 +131,20 @@ func (c *clock) RoundTrip(request *http.Request) (*http.Response, error) {
 
 // try repeats a call until it works, fails for a lasting reason, or the patience is over.
 func (s *Store) try(ctx context.Context, act, key string, call func(context.Context) error) error {
-	patience := s.config.Patience
+	return s.tryFor(ctx, s.config.Patience, act, key, call)
+}
+
+func (s *Store) tryFor(ctx context.Context, patience time.Duration, act, key string, call func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var last error
 	quiet := s.config.Log == nil
 	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(attempt context.Context) error {
+		used := s.client.Load()
 		err := call(attempt)
+		if s.followRegion(used, err) {
+			err = call(attempt)
+		}
 		if last = lasting(err); last != nil {
 			return wait.Permanent(last)
 		}
@@ -149,14 +155,31 @@ func (s *Store) try(ctx context.Context, act, key string, call func(context.Cont
 		return err
 	})
 	if err = cmp.Or(last, err); err != nil {
-		return fmt.Errorf("%s %s%s: %w", act, s, key, err)
+		return CallError{fmt.Errorf("%s %s%s: %w", act, s, key, err)}
 	}
 	return nil
 }
 
+var (
+	// lockCodes are those of Cloudflare R2 and Google Cloud Storage. Amazon and MinIO use general codes for a lock.
+	lockCodes   = []string{"ObjectLockedByBucketPolicy", "ObjectLocked", "RetentionPolicyNotMet", "ObjectUnderActiveHold"}
+	regionCodes = []string{"PermanentRedirect", "IllegalLocationConstraintException", "AuthorizationHeaderMalformed", "InvalidRegion"}
+
+	errNoVersions = errors.New("the store does not list versions as S3 does")
+)
+
+// lacksVersions reports whether the error of a listing of versions means errNoVersions. Google Cloud Storage answers 200 in
+// a format of its own, for which minio-go has no typed error.
+func lacksVersions(err error) bool {
+	answer, _ := errors.AsType[minio.ErrorResponse](err)
+	_, foreign := errors.AsType[xml.UnmarshalError](err)
+	return foreign || strings.HasPrefix(err.Error(), "unrecognized option:") || answer.Code == "NotImplemented" ||
+		answer.StatusCode == http.StatusNotImplemented || answer.StatusCode == http.StatusMethodNotAllowed
+}
+
 // lasting returns the error with its cure if a repeat cannot help, otherwise nil.
 func lasting(err error) error {
-	if _, is := errors.AsType[x509.UnknownAuthorityError](err); is || errors.Is(err, ErrDenied) {
+	if _, is := errors.AsType[x509.UnknownAuthorityError](err); is || errors.Is(err, ErrDenied) || errors.Is(err, errNoVersions) {
 		return err
 	}
 	answer, is := errors.AsType[minio.ErrorResponse](err)
@@ -168,8 +191,10 @@ func lasting(err error) error {
 		return ErrNotFound
 	case answer.Code == "RequestTimeTooSkewed":
 		return fmt.Errorf("%w (set the clock of this machine)", err)
-	case strings.Contains(message, "worm protected"), strings.Contains(message, "protected by object lock"):
+	case slices.Contains(lockCodes, answer.Code), strings.Contains(message, "worm protected"), strings.Contains(message, "protected by object lock"):
 		return ErrLocked
+	case slices.Contains(regionCodes, answer.Code):
+		return fmt.Errorf("%w (set the bucket's region with --region or backup.store.region, and an endpoint of that region)", err)
 	case answer.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%w (%w)", err, ErrDenied)
 	case answer.StatusCode == http.StatusNotImplemented,
@@ -207,7 +232,10 @@ func (s *Store) list(ctx context.Context, prefix string, options minio.ListObjec
 	options.Prefix = s.config.Prefix + prefix
 	err = s.try(ctx, "listing", prefix, func(ctx context.Context) error {
 		objects = nil
-		for info := range s.core.ListObjectsIter(ctx, s.config.Bucket, options) {
+		for info := range s.client.Load().ListObjectsIter(ctx, s.config.Bucket, options) {
+			if info.Err != nil && options.WithVersions && lacksVersions(info.Err) {
+				return errNoVersions
+			}
 			if info.Err != nil {
 				return info.Err
 			}
@@ -221,7 +249,7 @@ func (s *Store) list(ctx context.Context, prefix string, options minio.ListObjec
 // Versions is like List, but in a bucket with versions it also returns objects that were replaced or deleted.
 func (s *Store) Versions(ctx context.Context, prefix string) ([]Object, error) {
 	objects, err := s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true, WithVersions: true})
-	if answer, _ := errors.AsType[minio.ErrorResponse](err); answer.StatusCode == http.StatusNotImplemented {
+	if errors.Is(err, errNoVersions) {
 		objects, err = s.List(ctx, prefix)
 	}
 	return objects, err
@@ -236,9 +264,9 @@ func (s *Store) Delete(ctx context.Context, prefix string) error {
 	}
 	for _, object := range objects {
 		err := s.try(ctx, "deleting", object.Key, func(ctx context.Context) error {
-			return s.core.RemoveObject(ctx, s.config.Bucket, s.config.Prefix+object.Key, minio.RemoveObjectOptions{VersionID: object.version})
+			return s.client.Load().RemoveObject(ctx, s.config.Bucket, s.config.Prefix+object.Key, minio.RemoveObjectOptions{VersionID: object.version})
 		})
-		if err != nil {
+		if err != nil && !errors.Is(err, ErrNotFound) { // Google's answer to a repeated delete
 			return err
 		}
 	}

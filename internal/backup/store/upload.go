@@ -31,7 +31,7 @@ const (
 func (s *Store) Put(ctx context.Context, key string, content []byte) error {
 	return s.try(ctx, "writing", key, func(ctx context.Context) error {
 		size := int64(len(content))
-		if _, err := s.core.PutObject(ctx, s.config.Bucket, s.config.Prefix+key, bytes.NewReader(content), size, checksum(content), "", s.options); err != nil {
+		if _, err := s.client.Load().PutObject(ctx, s.config.Bucket, s.config.Prefix+key, bytes.NewReader(content), size, checksum(content), "", s.options); err != nil {
 			return err
 		}
 		return s.confirm(ctx, key, size)
@@ -55,8 +55,20 @@ func checksum(content []byte) string {
 // Upload stores what produce writes, and returns its size. If produce fails, there is no object. It needs the memory of
 // four parts, and repeats a part from there.
 func (s *Store) Upload(ctx context.Context, key string, produce func(io.Writer) error) (int64, error) {
-	u := &upload{store: s, key: key, buffer: s.parts.Get().(*[]byte)}
-	defer func() { s.parts.Put(u.buffer) }()
+	return s.UploadSized(ctx, key, 0, produce)
+}
+
+// partSize returns the size of the parts, in whole MiB, for an object of at most so many bytes. It cannot grow on the way,
+// because Cloudflare R2 needs equal parts.
+func (s *Store) partSize(most int64) int64 {
+	return max(s.config.PartSize, (most+maxParts<<20-1)/(maxParts<<20)<<20)
+}
+
+// UploadSized is Upload with parts that are large enough for so many bytes.
+func (s *Store) UploadSized(ctx context.Context, key string, most int64, produce func(io.Writer) error) (int64, error) {
+	u := &upload{store: s, key: key}
+	u.buffers.New = func() any { return new(make([]byte, s.partSize(most))) }
+	u.buffer = u.buffers.Get().(*[]byte)
 	u.sending, u.ctx = errgroup.WithContext(ctx)
 	u.sending.SetLimit(inFlight)
 	err := produce(u)
@@ -72,7 +84,7 @@ func (s *Store) Upload(ctx context.Context, key string, produce func(io.Writer) 
 	if err != nil && u.id != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
-		_ = s.core.AbortMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+key, u.id) // or else AbortUploads will
+		_ = s.client.Load().AbortMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+key, u.id) // or else AbortUploads will
 	}
 	return u.size, err
 }
@@ -84,6 +96,7 @@ type upload struct {
 	ctx     context.Context // ends with the first part that fails
 	sending *errgroup.Group
 
+	buffers      sync.Pool
 	buffer       *[]byte
 	filled, sent int
 	size         int64
@@ -108,7 +121,7 @@ func (u *upload) send() error {
 	s, object := u.store, u.store.config.Prefix+u.key
 	if u.id == "" {
 		err := s.try(u.ctx, "beginning", u.key, func(ctx context.Context) (err error) {
-			u.id, err = s.core.NewMultipartUpload(ctx, s.config.Bucket, object, s.options)
+			u.id, err = s.client.Load().NewMultipartUpload(ctx, s.config.Bucket, object, s.options)
 			return err
 		})
 		if err != nil {
@@ -116,19 +129,19 @@ func (u *upload) send() error {
 		}
 	}
 	if u.sent++; u.sent > maxParts {
-		return fmt.Errorf("writing %s%s: it has more than %d parts; raise the part size", s, u.key, maxParts)
+		return fmt.Errorf("writing %s%s: %w", s, u.key, ErrTooLarge)
 	}
 	buffer, content, number := u.buffer, (*u.buffer)[:u.filled], u.sent
 	u.sending.Go(func() error {
 		options, attempts := minio.PutObjectPartOptions{Md5Base64: checksum(content), DisableContentSha256: true}, 0
 		return s.try(u.ctx, fmt.Sprintf("writing part %d of", number), u.key, func(ctx context.Context) error {
 			attempts++
-			part, err := s.core.PutObjectPart(ctx, s.config.Bucket, object, u.id, number, bytes.NewReader(content), int64(len(content)), options)
+			part, err := s.client.Load().PutObjectPart(ctx, s.config.Bucket, object, u.id, number, bytes.NewReader(content), int64(len(content)), options)
 			if err != nil {
 				return err
 			}
 			if attempts == 1 { // the transport may still read the body of a failed attempt
-				s.parts.Put(buffer)
+				u.buffers.Put(buffer)
 			}
 			u.mu.Lock()
 			defer u.mu.Unlock()
@@ -136,15 +149,16 @@ func (u *upload) send() error {
 			return nil
 		})
 	})
-	u.buffer, u.filled = s.parts.Get().(*[]byte), 0
+	u.buffer, u.filled = u.buffers.Get().(*[]byte), 0
 	return u.ctx.Err()
 }
 
 func (u *upload) complete(ctx context.Context) error {
 	s := u.store
 	slices.SortFunc(u.parts, func(a, b minio.CompletePart) int { return a.PartNumber - b.PartNumber })
-	return s.try(ctx, "completing", u.key, func(ctx context.Context) error {
-		_, err := s.core.CompleteMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+u.key, u.id, u.parts, minio.PutObjectOptions{})
+	// Amazon may take several minutes to join the parts.
+	return s.tryFor(ctx, 8*s.config.Patience, "completing", u.key, func(ctx context.Context) error {
+		_, err := s.client.Load().CompleteMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+u.key, u.id, u.parts, minio.PutObjectOptions{})
 		if err != nil && !ended(err) { // an earlier attempt may have worked, and lost its answer
 			return err
 		}
@@ -157,18 +171,19 @@ func ended(err error) bool {
 	return answer.Code == "NoSuchUpload"
 }
 
-// AbortUploads deletes the parts of unfinished uploads under a prefix that began before a time, and counts the uploads.
-func (s *Store) AbortUploads(ctx context.Context, prefix string, before time.Time) (aborted int, err error) {
+// AbortUploads deletes the parts of unfinished uploads that the caller chooses by the rest of their keys after a prefix,
+// and counts the uploads.
+func (s *Store) AbortUploads(ctx context.Context, prefix string, chosen func(rest string) bool) (aborted int, err error) {
 	err = s.try(ctx, "aborting unfinished uploads in", prefix, func(ctx context.Context) error {
 		// The whole bucket, because MinIO takes a prefix for the name of one object.
-		for one := range s.core.ListIncompleteUploads(ctx, s.config.Bucket, "", true) {
+		for one := range s.client.Load().ListIncompleteUploads(ctx, s.config.Bucket, "", true) {
 			if one.Err != nil {
 				return one.Err
 			}
-			if !strings.HasPrefix(one.Key, s.config.Prefix+prefix) || !one.Initiated.Before(before) {
+			if rest, under := strings.CutPrefix(one.Key, s.config.Prefix+prefix); !under || !chosen(rest) {
 				continue
 			}
-			if err := s.core.AbortMultipartUpload(ctx, s.config.Bucket, one.Key, one.UploadID); err != nil && !ended(err) {
+			if err := s.client.Load().AbortMultipartUpload(ctx, s.config.Bucket, one.Key, one.UploadID); err != nil && !ended(err) {
 				return err
 			}
 			aborted++

@@ -25,6 +25,7 @@
 //
 //	quantity, size:       an amount such as 500m or 10Gi; a size is not 0.
 //	amounts:              requests or limits of a container: quantities, or null, by resource.
+//	autoAmounts:          amounts, which can also be "auto".
 //	port, intOrPercent:   as in a Service and in a PodDisruptionBudget.
 //	name:                 the name of an object.
 //	nameOrEmpty:          a name, or "".
@@ -34,6 +35,8 @@
 //	labels, annotations:  a map of them.
 //	cidr:                 a network, such as 10.0.0.0/8.
 //	schedule:             the schedule of a CronJob, with numbers, lists and */N.
+//
+// quantization and serverConfig are objects in Qdrant's configuration syntax.
 //
 // A duration is a whole number of one unit: 30s, 5m, 24h, 90d. Every duration of the chart has this form.
 //

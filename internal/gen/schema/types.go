@@ -129,6 +129,13 @@ func namedType(name string) (*node, error) {
 	case "amounts":
 		amount := &node{Type: types{"string", "number", "null"}, Pattern: quantityPattern, Minimum: "0"}
 		return named(resourcePattern, maxResourcePrefix, amount), nil
+	case "autoAmounts":
+		amount := &node{Type: types{"string", "number", "null"}, Pattern: "^auto$|" + quantityPattern, Minimum: "0"}
+		return named(resourcePattern, maxResourcePrefix, amount), nil
+	case "quantization":
+		return &node{Type: types{"object"}, AllOf: []*node{quantization()}}, nil
+	case "serverConfig":
+		return &node{Type: types{"object"}, AllOf: []*node{serverConfig()}}, nil
 	case "duration":
 		return text(durationPattern), nil
 	case "port":
@@ -200,8 +207,9 @@ func (n *node) union(branch *node) error {
 		n.Items = branch.Items
 	}
 	if branch.AdditionalProperties != nil {
-		n.AdditionalProperties, n.PatternProperties, n.AllOf = branch.AdditionalProperties, branch.PatternProperties, branch.AllOf
+		n.AdditionalProperties, n.PatternProperties = branch.AdditionalProperties, branch.PatternProperties
 	}
+	n.AllOf = append(n.AllOf, branch.AllOf...)
 	return nil
 }
 

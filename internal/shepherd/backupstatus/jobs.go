@@ -3,7 +3,6 @@ package backupstatus
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,8 +23,10 @@ type Jobs struct {
 
 // Following says what Follow exports.
 type Following struct {
-	// Operations are the entries of the ConfigMap. Copying are those of them during which shards should not move without need.
-	Operations, Copying []string
+	// Operations are the entries of the ConfigMap.
+	Operations []string
+	// Copying reports by the data of the ConfigMap whether shards should not move without need.
+	Copying func(data map[string]string) bool
 	// Failed and Progress have the label operation.
 	Failed, Progress *prometheus.GaugeVec
 	// List lists what the Jobs have stored, and exports it.
@@ -40,7 +41,7 @@ func Gauges(registerer prometheus.Registerer) func(name, help string, labels ...
 	}
 }
 
-// Busy reports whether an operation of Following.Copying runs.
+// Busy reports the last result of Following.Copying.
 func (j *Jobs) Busy() bool { return j.busy.Load() }
 
 // Follow exports the reports and the listings until the context ends.
@@ -72,7 +73,7 @@ func (j *Jobs) followReports(ctx context.Context, f Following, ended chan<- stru
 		if now, err := j.Reports(ctx); err == nil { // tend's loop reports an API server that is away
 			data = now
 		}
-		j.busy.Store(slices.ContainsFunc(f.Copying, func(operation string) bool { return Read(data, operation).Running }))
+		j.busy.Store(f.Copying(data))
 		for _, operation := range f.Operations {
 			r := Read(data, operation)
 			f.Failed.WithLabelValues(operation).Set(one(r.Error != ""))

@@ -18,7 +18,7 @@ type Monitor struct {
 	RPO, RTO, VerifyWithin time.Duration
 }
 
-type metrics struct{ objective, failed, progress, count, newest, verified, points, suspect, bytes, restore *prometheus.GaugeVec }
+type metrics struct{ objective, failed, progress, count, damaged, newest, verified, points, suspect, bytes, restore *prometheus.GaugeVec }
 
 func newMetrics(registerer prometheus.Registerer) metrics {
 	gauge := Gauges(registerer)
@@ -27,7 +27,8 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 		failed:    gauge("shepherd_backup_failed", "1 if the last backup, restore, prune, verify or list has failed.", "operation"),
 		progress:  gauge("shepherd_backup_progress_ratio", "Share of the shards that a running backup or restore has copied.", "operation"),
 		count:     gauge("shepherd_backups", "Complete backups in the store."),
-		newest:    gauge("shepherd_backup_newest_timestamp_seconds", "Start of the newest backup without a known problem; 0 if there is none."),
+		damaged:   gauge("shepherd_backups_damaged", "Backups that lack objects, or have failed their verification."),
+		newest:    gauge("shepherd_backup_newest_timestamp_seconds", "Start of the newest backup that is neither damaged nor partial; 0 if there is none."),
 		verified:  gauge("shepherd_backup_verified_timestamp_seconds", "Start of the newest verified backup; 0 if there is none."),
 		points:    gauge("shepherd_backup_points", "Points in the newest backup."),
 		suspect:   gauge("shepherd_backup_suspect_shards", "Shards of the newest backup that may hold deleted points."),
@@ -45,7 +46,8 @@ func (m *Monitor) Run(ctx context.Context, registerer prometheus.Registerer) err
 		}
 	}
 	return m.Follow(ctx, Following{
-		Operations: []string{Backup, Restore, Prune}, Copying: []string{Backup, Restore}, Failed: gauges.failed, Progress: gauges.progress,
+		Operations: []string{Backup, Restore, Prune}, Failed: gauges.failed, Progress: gauges.progress,
+		Copying: func(data map[string]string) bool { return Read(data, Backup).Running || Read(data, Restore).Running },
 		List: func(ctx context.Context) error {
 			list, err := m.List(ctx)
 			if err != nil {
@@ -58,13 +60,16 @@ func (m *Monitor) Run(ctx context.Context, registerer prometheus.Registerer) err
 }
 
 func (g metrics) show(list catalog.Backups) {
-	newest, _ := list.Newest(func(b catalog.Backup) bool { return b.Problem() == "" })
-	verified, found := list.Newest(catalog.Backup.Verified)
+	newest, _ := list.Newest(catalog.Backup.Whole)
+	verified, found := list.Newest(catalog.Backup.WholeAndVerified)
 	tried, anyTried := list.Newest(func(b catalog.Backup) bool { return b.Verification != nil })
 	var stored int64
+	var damaged float64
 	for _, b := range list {
 		stored += b.Stored
+		damaged += one(b.Problem() != "")
 	}
+	g.damaged.WithLabelValues().Set(damaged)
 	g.count.WithLabelValues().Set(float64(len(list)))
 	g.bytes.WithLabelValues().Set(float64(stored))
 	g.points.WithLabelValues().Set(float64(newest.Points))

@@ -3,6 +3,7 @@
 package backupstatus
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -32,11 +33,13 @@ type Report struct {
 	Bytes   int64     `json:"bytes"`
 	// Error is that of the last run that has ended.
 	Error string `json:"error,omitempty"`
+	// Cluster is the identity that the last backup has read. A prune cannot ask the servers.
+	Cluster string `json:"cluster,omitempty"`
 }
 
 // Of returns the report of a run that goes on.
 func Of(p *backup.Progress) Report {
-	return Report{At: time.Now(), Running: true, Shards: p.Shards.Load(), Done: p.Done.Load(), Bytes: p.Bytes.Load()}
+	return Report{At: time.Now(), Running: true, Shards: p.Shards.Load(), Done: p.Done.Load(), Bytes: p.Bytes.Load(), Cluster: *cmp.Or(p.Cluster.Load(), new(""))}
 }
 
 // Progress returns a line for people. unit is what the operation counts, such as "shards".
@@ -53,6 +56,7 @@ func (r Report) Write(data map[string]string, operation string) {
 	if r.Running {
 		r.Error = Read(data, operation).Error
 	}
+	r.Cluster = cmp.Or(r.Cluster, Read(data, operation).Cluster)
 	r.Error = r.Error[:min(len(r.Error), 4096)]
 	text, _ := json.Marshal(r) // it has only texts, numbers and a time
 	data[operation] = string(text)

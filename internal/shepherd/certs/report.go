@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -27,10 +28,13 @@ type Report struct {
 
 // Port is the certificate that a port uses.
 type Port struct {
-	Port    int       `json:"port"`
-	Issuer  string    `json:"issuer"`
-	Serial  string    `json:"serial"`
-	Expires time.Time `json:"expires"`
+	Port   int    `json:"port"`
+	Issuer string `json:"issuer"`
+	Serial string `json:"serial"`
+	// Expires is when the chain stops being valid. LimitedBy is the subject of the CA that expires then, if that is before the
+	// certificate itself.
+	Expires   time.Time `json:"expires"`
+	LimitedBy string    `json:"limitedBy,omitempty"`
 	// Outdated: the files have another certificate.
 	Outdated bool `json:"outdated,omitempty"`
 }
@@ -58,9 +62,35 @@ func (r Report) Serves(certificate *x509.Certificate) bool {
 
 // Describe returns what a port that uses this chain has to report.
 func (f Files) Describe(port int, served []*x509.Certificate) Port {
-	return Port{
-		Port: port, Issuer: served[0].Issuer.String(), Serial: served[0].SerialNumber.Text(16), Expires: served[0].NotAfter.UTC(), Outdated: !served[0].Equal(f.Chain[0]),
+	first := FirstToExpire(served, f.Authorities)
+	p := Port{Port: port, Issuer: served[0].Issuer.String(), Serial: served[0].SerialNumber.Text(16), Expires: first.NotAfter.UTC(), Outdated: !served[0].Equal(f.Chain[0])}
+	if first != served[0] {
+		p.LimitedBy = first.Subject.String()
 	}
+	return p
+}
+
+// FirstToExpire returns the certificate that ends the validity of a chain: the leaf, an intermediate or the CA. Of several paths, as
+// with a renewed or cross-signed CA, the one that lasts longest counts.
+func FirstToExpire(chain, cas []*x509.Certificate) *x509.Certificate {
+	leaf := chain[0]
+	if slices.ContainsFunc(cas, leaf.Equal) {
+		return leaf
+	}
+	var longest *x509.Certificate
+	for _, issuer := range slices.Concat(chain[1:], cas) {
+		if !bytes.Equal(leaf.RawIssuer, issuer.RawSubject) || leaf.CheckSignatureFrom(issuer) != nil {
+			continue
+		}
+		rest := slices.DeleteFunc(slices.Clone(chain[1:]), issuer.Equal)
+		if first := FirstToExpire(slices.Insert(rest, 0, issuer), cas); longest == nil || first.NotAfter.After(longest.NotAfter) {
+			longest = first
+		}
+	}
+	if longest != nil && longest.NotAfter.Before(leaf.NotAfter) {
+		return longest
+	}
+	return leaf
 }
 
 // Served returns the chain that a port uses. It shows the certificate of the files, because peers refuse callers without

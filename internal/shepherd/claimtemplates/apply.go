@@ -29,6 +29,8 @@ type Options struct {
 	Templates []kube.Template
 	// NewClaimsOnly accepts templates that the existing claims cannot follow.
 	NewClaimsOnly bool
+	// Replicas is the number of pods with which the upgrade creates a missing StatefulSet.
+	Replicas int
 }
 
 // Refusal is a change that the existing claims cannot follow. Nothing was changed.
@@ -77,6 +79,8 @@ func check(ctx context.Context, api kubernetes.Interface, client *kube.Client, o
 		return nil, err
 	case set.Deleting:
 		return nil, errors.New("it is being deleted")
+	case set.Gone:
+		return nil, checkOrphans(ctx, client, o.Replicas)
 	}
 	list := changes(set, o.Templates, !o.NewClaimsOnly)
 	if len(list) == 0 {
@@ -96,6 +100,16 @@ func check(ctx context.Context, api kubernetes.Interface, client *kube.Client, o
 		return nil, fmt.Errorf("pod %s is stopping; try again when it is gone", pods[i].Name)
 	}
 	return list, nil
+}
+
+// checkOrphans returns a Refusal if a new StatefulSet would delete pods that have outlived the old one. The guard sees only updates.
+func checkOrphans(ctx context.Context, client *kube.Client, replicas int) error {
+	pods, err := client.Pods(ctx)
+	pods = slices.DeleteFunc(pods, func(pod kube.Pod) bool { return pod.Deleting })
+	if err != nil || replicas == 0 || len(pods) == 0 || pods[len(pods)-1].Ordinal < replicas {
+		return err
+	}
+	return Refusal{fmt.Errorf("replicas: %d pods have no StatefulSet, and the new one would keep %d; upgrade once with replicas=%d and autoscaling.enabled=false", len(pods), replicas, pods[len(pods)-1].Ordinal+1)}
 }
 
 // checkClaims returns a Refusal unless all claims can grow.

@@ -27,10 +27,15 @@ type backupSettings struct {
 	publicKeys, urls             []string
 	signingKeyFile, identityFile string
 	// object names the Lease and the ConfigMap of the Jobs.
-	object   string
-	parallel int
-	maxRate  int64
-	patience time.Duration
+	object    string
+	parallel  int
+	maxRate   int64
+	patience  time.Duration
+	dualStack bool
+	// cluster and takeOver say whose backups count.
+	cluster  string
+	takeOver []string
+	rpo      time.Duration
 	// monitor is nil except in tend.
 	monitor *backupstatus.Monitor
 }
@@ -57,13 +62,56 @@ func (f *flags) store() {
 	f.StringVar(&b.store.Bucket, "bucket", "", "bucket with the backups")
 	f.StringVar(&b.store.Prefix, "prefix", "", "folder of this cluster in the bucket")
 	f.StringVar(&b.store.Endpoint, "endpoint", "", "URL of the object store (default: Amazon S3)")
-	f.StringVar(&b.store.Region, "region", "", "region of the bucket (default: the store is asked)")
+	f.StringVar(&b.store.Region, "region", "", "region of the bucket (default: the store is asked; Amazon first in AWS_REGION)")
 	f.BoolVar(&b.store.PathStyle, "path-style", false, "put the bucket into the path of requests, not into the host name")
+	f.BoolVar(&b.store.VirtualHostedStyle, "virtual-hosted-style", false, "put the bucket into the host name (default: only for Amazon, Google and Alibaba)")
+	f.BoolVar(&b.dualStack, "dual-stack", true, "without --endpoint, use Amazon's hosts for IPv4 and IPv6")
 	f.StringVar(&b.store.CA, "store-ca", "", "private certificate authorities of the store, as PEM text")
 	f.StringVar(&b.store.KMSKey, "kms-key", "", "key with which the store encrypts new objects (SSE-KMS)")
 	f.StringVar(&b.store.Credentials.Directory, "credentials", "", "directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default: the variables of these names, or else the cloud identity)")
 	f.StringSliceVar(&b.publicKeys, "public-keys", nil, "Ed25519 keys of which one must have signed a manifest")
 	f.duration(&b.store.Patience, "store-patience", 4*time.Minute, "how long a failing request to the store is repeated")
+}
+
+func (f *flags) takeOver() {
+	f.StringSliceVar(&f.settings.backup.takeOver, "take-over", nil, "other clusters whose backups count as those of this one; shepherd backups lists them")
+}
+
+// ownClusters returns the cluster whose backups count, and those that it has taken over; nil if no cluster is known. In a
+// release, the first is empty until its first backup.
+func (s *settings) ownClusters(ctx context.Context) ([]string, error) {
+	b := s.backup
+	switch {
+	case b.cluster != "":
+	case b.object != "":
+		client, err := s.kube()
+		if err != nil {
+			return nil, err
+		}
+		reports, err := client.ConfigMap(ctx, b.object)
+		if err != nil {
+			return nil, err
+		}
+		b.cluster = backupstatus.Read(reports, backupstatus.Backup).Cluster
+	case len(b.takeOver) > 0:
+		return nil, commandline.Usage("--take-over needs --cluster outside a release")
+	default:
+		return nil, nil
+	}
+	return append([]string{b.cluster}, b.takeOver...), nil
+}
+
+// listOwnBackups leaves out the backups of other clusters, which are no recovery points of this one.
+func (s *settings) listOwnBackups(ctx context.Context) (catalog.Backups, error) {
+	list, err := s.listBackups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	clusters, err := s.ownClusters(ctx)
+	if clusters != nil {
+		list = list.Of(clusters...)
+	}
+	return list, err
 }
 
 func (f *flags) backupObject() {
@@ -104,6 +152,7 @@ func (f *flags) monitoring() {
 	f.settings.backup.monitor = m
 	f.store()
 	f.backupObject()
+	f.takeOver()
 	f.duration(&m.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups and of the volume snapshots")
 	f.duration(&m.RPO, "rpo", defaultRPO, "for alerts: how old the newest backup may be")
 	f.duration(&m.RTO, "rto", 0, "for alerts: how long a restore may take")
@@ -112,7 +161,7 @@ func (f *flags) monitoring() {
 
 func (s *settings) monitorBackups(ctx context.Context, client *kube.Client, registerer prometheus.Registerer) error {
 	m := s.backup.monitor
-	m.List, m.Log = s.listBackups, s.log
+	m.List, m.Log = s.listOwnBackups, s.log
 	m.Reports = func(ctx context.Context) (map[string]string, error) { return client.ConfigMap(ctx, s.backup.object) }
 	return m.Run(ctx, registerer)
 }
@@ -135,7 +184,7 @@ func (s *settings) catalog() (c catalog.Catalog, err error) {
 	if c.Keys, err = catalog.ParseKeys(private, b.publicKeys); err != nil {
 		return c, err
 	}
-	b.store.Credentials.Env, b.store.Log = s.process.Env, s.log
+	b.store.Credentials.Env, b.store.Log, b.store.IPv4Only = s.process.Env, s.log, !b.dualStack
 	c.Store, err = store.New(b.store)
 	return c, err
 }

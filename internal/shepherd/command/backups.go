@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -44,7 +45,7 @@ func (l backupList) Text() string {
 	}
 	var text, problems strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED")
+	_, _ = fmt.Fprintln(table, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED\tCLUSTER")
 	for _, b := range l {
 		verified := "no"
 		switch {
@@ -57,10 +58,13 @@ func (l backupList) Text() string {
 			verified = "inconclusive"
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
 		}
+		if b.Failed > 0 {
+			fmt.Fprintf(&problems, "%s: it is partial, and lacks %d collections\n", b.ID, b.Failed)
+		}
 		if b.Caveat() != "" {
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"))
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()
@@ -74,6 +78,11 @@ func caveat(s catalog.Summary) string {
 	return "; " + s.Caveat()
 }
 
+// withNotes appends notes to the result of an operation.
+func withNotes(result string, notes []string) string {
+	return strings.Map(visible, strings.Join(append([]string{result}, notes...), "; "))
+}
+
 func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }
 
 // lastVerified returns the line about backups for the check before an upgrade, which cannot be undone without one.
@@ -82,12 +91,14 @@ func (s *settings) lastVerified(ctx context.Context) statusscreen.Finding {
 	if s.backup.store.Bucket == "" {
 		return f
 	}
-	list, err := s.listBackups(ctx)
-	switch b, found := list.Newest(catalog.Backup.Verified); {
+	list, err := s.listOwnBackups(ctx)
+	switch b, found := list.Newest(catalog.Backup.WholeAndVerified); {
 	case err != nil:
 		f.Text = err.Error()
 	case !found:
 		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
+	case time.Since(b.Started) > s.backup.rpo:
+		f.Text = fmt.Sprintf("the last verified backup is %s, %s old, which exceeds backup.rpo: take and verify a new one", b.ID, age(b.Started))
 	default:
 		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.Started))
 	}

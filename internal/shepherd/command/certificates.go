@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -84,6 +85,9 @@ func (l podCertificates) Text() string {
 				renewed = "yes, not in use yet"
 			}
 			_, _ = fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\n", pod.Name, port.Port, port.Expires.Format(time.RFC3339), port.Serial, cmp.Or(strings.Map(visible, port.Issuer), "-"), renewed)
+		}
+		if i := slices.IndexFunc(pod.Ports, func(port certs.Port) bool { return port.LimitedBy != "" }); i >= 0 {
+			fmt.Fprintf(&problems, "%s: the CA %q expires before the certificate; renew the CA, and then the certificate\n", pod.Name, pod.Ports[i].LimitedBy)
 		}
 		if pod.Problem != "" {
 			fmt.Fprintf(&problems, "%s cannot use its new certificate: %s\n", pod.Name, pod.Problem)

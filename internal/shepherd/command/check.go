@@ -21,6 +21,9 @@ func checkCommand(b builder) *cobra.Command {
 		s := f.settings
 		f.looking()
 		f.store()
+		f.backupObject()
+		f.takeOver()
+		f.duration(&f.settings.backup.rpo, "rpo", defaultRPO, "with --upgrade: how old the newest verified backup may be")
 		f.StringVar(&s.lease, "lease", "", "Lease of the stop permit (default: the StatefulSet's name with -stop)")
 		f.StringVar(&s.upgrade, "upgrade", "", "tag of an image: check whether an upgrade to it can begin now, and nothing else")
 		f.IntVar(&s.replicas, "replicas", -1, "minimum number of peers")

@@ -20,6 +20,7 @@ func claimTemplatesCommand(b builder) *cobra.Command {
 		f.must(&s.namespace, "namespace", "namespace of the release")
 		f.must(&s.statefulSet, "statefulset", "name of the StatefulSet")
 		f.StringSliceVar(&templates, "templates", nil, "claim templates that the StatefulSet is to have, each as NAME:SIZE:CLASS; the class can be empty")
+		f.IntVar(&o.Replicas, "replicas", 1, "number of pods with which the upgrade would create a missing StatefulSet")
 		f.BoolVar(&o.NewClaimsOnly, "new-claims-only", false, "accept templates that the existing claims cannot follow")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {

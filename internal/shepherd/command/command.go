@@ -3,12 +3,14 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"log/slog"
 	"net"
 	"runtime/debug"
+	"strings"
 
 	snapshotclient "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/typed/volumesnapshot/v1"
 	"github.com/spf13/cobra"
@@ -31,11 +33,22 @@ type Process struct {
 	ConnectSnapshots func() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error)
 	// Logging receives the logger, for the messages of libraries; it may be nil.
 	Logging func(*slog.Logger)
+
+	// exit receives the code of an exitError; it may be nil.
+	exit *int
+}
+
+// exitError is a failure with an exit code of its own.
+type exitError struct {
+	error
+	code int
 }
 
 // Run runs one sub-command and returns the exit code of the process.
 func Run(ctx context.Context, version string, args []string, process Process) int {
-	return commandline.Run(ctx, Root(version, process), args, commandline.Streams{In: process.In, Out: process.Out, Err: process.Err})
+	process.exit = new(0)
+	code := commandline.Run(ctx, Root(version, process), args, commandline.Streams{In: process.In, Out: process.Out, Err: process.Err})
+	return cmp.Or(*process.exit, code)
 }
 
 // Root returns the command with all its sub-commands.
@@ -58,7 +71,7 @@ type builder struct {
 
 // command returns a sub-command: define defines its flags, run receives their values.
 func (b builder) command(use, short string, args cobra.PositionalArgs, define func(*flags), run func(context.Context, *settings, []string) error) *cobra.Command {
-	set := &settings{apiKey: b.process.Env("SHEPHERD_API_KEY"), process: b.process}
+	set := &settings{apiKey: strings.TrimSpace(b.process.Env("SHEPHERD_API_KEY")), process: b.process}
 	cmd := &cobra.Command{Use: use, Short: short, Args: args}
 	f := &flags{Set: commandline.Of(cmd.Flags()), settings: set}
 	f.StringVar(&set.logLevel, "log-level", "info", "debug, info, warn or error")
@@ -75,7 +88,11 @@ func (b builder) command(use, short string, args cobra.PositionalArgs, define fu
 		if set.memory > 0 {
 			debug.SetMemoryLimit(set.memory / 10 * 9)
 		}
-		return run(clusterapi.WithRequestID(cmd.Context(), "shepherd-"+cmd.Name()), set, args)
+		err := run(clusterapi.WithRequestID(cmd.Context(), "shepherd-"+cmd.Name()), set, args)
+		if exit, is := errors.AsType[exitError](err); is && b.process.exit != nil {
+			*b.process.exit = exit.code
+		}
+		return err
 	}
 	return cmd
 }

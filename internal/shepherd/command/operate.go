@@ -32,7 +32,7 @@ func (s *settings) backupJob(name string) reporting {
 }
 
 // lockTiming outlasts a restart of the API server. The lock of a Job that was killed is free after a minute.
-var lockTiming = kube.LeaderTiming{Lease: time.Minute, Renew: 45 * time.Second, Retry: 3 * time.Second}
+var lockTiming = kube.LeaderTiming{Lease: time.Minute, Renew: 45 * time.Second, Retry: 3 * time.Second, GiveUp: 5 * time.Minute}
 
 // operate runs an operation and shows its progress. In a release, it holds the lock meanwhile, and leaves Events and a
 // report. A dry run does neither.
@@ -57,8 +57,9 @@ func (s *settings) operate(ctx context.Context, job reporting, do operation) err
 		complain(client.UpdateConfigMap(lasting, job.object, func(data map[string]string) { r.Write(data, job.name) }))
 	}
 	title := strings.ToUpper(job.name[:1]) + job.name[1:]
-	done := false
+	locked, done := false, false
 	err = client.Lead(ctx, s.pod, lockTiming, func(ctx context.Context) error {
+		locked = true
 		complain(client.Event(ctx, false, title+"Started", "in pod "+s.pod))
 		result, err := s.follow(ctx, do, job.unit, report)
 		if done = err == nil; done {
@@ -71,6 +72,14 @@ func (s *settings) operate(ctx context.Context, job reporting, do operation) err
 	switch {
 	case done:
 		return nil
+	case !locked:
+		complain(client.Event(lasting, true, title+"Failed", err.Error()))
+		// After a signal, the report may be that of the Job which holds the lock.
+		if ctx.Err() != nil {
+			s.log.Error(err.Error())
+		} else {
+			report(backupstatus.Report{At: time.Now(), Error: err.Error()})
+		}
 	case errors.Is(err, kube.ErrLeadershipLost):
 		return fmt.Errorf("lease %s could not be renewed, so the %s was interrupted: run it again to continue", job.object, job.name)
 	}

@@ -18,6 +18,8 @@ func pruneCommand(b builder) *cobra.Command {
 	define := func(f *flags) {
 		f.operation()
 		f.retention(&o.Policy, "backup")
+		f.StringVar(&f.settings.backup.cluster, "cluster", "", "cluster whose backups to prune (default: that of the release, or else each one separately)")
+		f.takeOver()
 		f.StringVar((*string)(&o.AcceptShrink), "accept-shrink", "", "ID of a backup that rightly has much less data than those before it")
 		f.BoolVar(&f.settings.dryRun, "dry-run", false, "show what would be deleted")
 	}
@@ -27,13 +29,19 @@ func pruneCommand(b builder) *cobra.Command {
 			if err != nil {
 				return "", err
 			}
+			if o.Clusters, err = s.ownClusters(ctx); err != nil {
+				return "", err
+			}
 			o.DryRun = s.dryRun
 			p, err := backup.Prune(ctx, c, o)
 			result := fmt.Sprintf("kept %d backups, and %s %d %v", p.Kept, s.deleted(), len(p.Deleted), p.Deleted)
 			if len(p.Locked) > 0 {
 				result += fmt.Sprintf("; object lock still protects %v", p.Locked)
 			}
-			return result, err
+			if err != nil && len(p.Deleted) > 0 {
+				s.log.Warn(result)
+			}
+			return withNotes(result, p.Notes), err
 		})
 	}
 	return b.command("prune", "Delete the backups that have expired", commandline.Arguments(0, 0), define, run)

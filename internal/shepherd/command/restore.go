@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,9 +30,11 @@ func restoreCommand(b builder) *cobra.Command {
 		f.operation()
 		f.copying()
 		f.identity()
-		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one)")
+		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and has the collections)")
+		f.StringVar(&r.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
 		f.StringVar(&r.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
 		f.StringSliceVar(&r.Collections, "collections", nil, "collections to restore (default: all)")
+		f.StringSliceVar((*[]string)(&r.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
 		f.StringVar(&r.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
 		f.StringVar(&r.Alias, "alias", "", "point this alias to the one restored collection at the end")
 		f.BoolVar(&r.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
@@ -75,7 +78,7 @@ func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backu
 		return "", err
 	}
 	if r.abort {
-		deleted, err := job.Cluster.Abort(ctx, func(name string) bool { return len(r.Collections) == 0 || slices.Contains(r.Collections, name) })
+		deleted, err := job.Cluster.Abort(ctx, r.Concerns)
 		return fmt.Sprintf("deleted %d unfinished collections %v", len(deleted), deleted), err
 	}
 	if r.Identities, err = s.identities(); err != nil {
@@ -89,10 +92,10 @@ func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backu
 		return "", err
 	}
 	if err := s.printf("%s", planText(plan)); err != nil || s.dryRun {
-		return "this was a dry run: the restore can begin, and nothing was changed", err
+		return "this was a dry run: the restore can begin, and nothing was changed", cmp.Or(err, plan.Damage())
 	}
 	err = job.Restore(ctx, plan)
-	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)) + caveat(plan.Backup.Summary), err
+	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)) + withNotes(caveat(plan.Backup.Summary), plan.Notes), err
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.
@@ -141,6 +144,9 @@ func planText(p backup.Plan) string {
 	}
 	for _, alias := range p.Kept {
 		fmt.Fprintf(&text, "alias %q exists and does not change: see --switch-aliases\n", alias)
+	}
+	for _, note := range p.Notes {
+		fmt.Fprintln(&text, "warning: "+strings.Map(visible, note))
 	}
 	return text.String()
 }

@@ -3,11 +3,13 @@ package command
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
@@ -26,6 +28,7 @@ func tendCommand(b builder) *cobra.Command {
 		f.ownPod()
 		f.planning()
 		f.StringVar(&s.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
+		f.StringVar(&s.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
 		f.StringVar(&s.metricsListen, "metrics-listen", ":6338", "address on which to serve metrics")
 		f.duration(&s.interval, "interval", 3*time.Second, "interval between two observations of the cluster")
 		f.IntVar(&s.confirm, "confirm", 3, "number of consecutive observations that a change needs")
@@ -60,15 +63,20 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	leads := promauto.With(registry).NewGauge(prometheus.GaugeOpts{Name: "shepherd_leader", Help: "1 while this tend holds the leader's Lease."})
 	group, running := errgroup.WithContext(ctx)
 	pulse := &tend.Pulse{}
 	group.Go(func() error { return serveMetrics(running, s.metricsListen, registry, pulse.Err) })
 	group.Go(func() error {
+		s.createLeases(running, client)
 		return client.Lead(running, s.pod, kube.DefaultLeaderTiming, func(ctx context.Context) error {
 			s.log.Info("leading", "pod", s.pod)
+			leads.Set(1)
+			defer leads.Set(0)
 			events := client.Recorder("shepherd")
 			defer events.Close()
 			leading, ctx := errgroup.WithContext(ctx)
+			leading.Go(func() error { return s.reconcileLeases(ctx, client) })
 			if s.tls.authoritySecret != "" && !s.dryRun {
 				leading.Go(func() error { return s.keeper(client).Run(ctx) })
 			}
@@ -87,6 +95,25 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 		})
 	})
 	return untilStopped(ctx, group.Wait())
+}
+
+// createLeases creates the missing Leases of the release. Only tend has that permission, which RBAC cannot limit by name.
+func (s *settings) createLeases(ctx context.Context, client *kube.Client) {
+	names := []string{s.names().Leader, s.names().Lease, s.backup.object, s.volumeSnapshots.object}
+	if err := client.CreateLeases(ctx, slices.DeleteFunc(names, func(name string) bool { return name == "" })...); err != nil && ctx.Err() == nil {
+		s.log.Warn(err.Error())
+	}
+}
+
+func (s *settings) reconcileLeases(ctx context.Context, client *kube.Client) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(30 * time.Second):
+			s.createLeases(ctx, client)
+		}
+	}
 }
 
 // tend runs as the leader until its context ends, which happens when the Lease is lost.

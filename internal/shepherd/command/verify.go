@@ -2,7 +2,9 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +21,7 @@ func verifyCommand(b builder) *cobra.Command {
 		f.copying()
 		f.identity()
 		f.Require("url") // never the pods of a release
-		f.StringVar(&id, "backup", "", "ID of the backup (default: the newest one)")
+		f.StringVar(&id, "backup", "", "ID of the backup (default: the newest one of each cluster)")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
 		return s.operate(ctx, s.backupJob("verify"), func(ctx context.Context, progress *backup.Progress) (string, error) {
@@ -31,11 +33,18 @@ func verifyCommand(b builder) *cobra.Command {
 			if err != nil {
 				return "", err
 			}
-			verified, err := job.Verify(ctx, catalog.ID(id), identities)
-			if err != nil {
-				return "", err
+			ids := []catalog.ID{catalog.ID(id)}
+			if id == "" {
+				ids, err = job.ToVerify(ctx, identities)
 			}
-			return fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", verified.ID, verified.Shards, verified.Verification.Seconds) + caveat(verified.Summary), nil
+			var results []string
+			for _, id := range ids {
+				verified, failure := job.Verify(ctx, id, identities)
+				if err = errors.Join(err, failure); failure == nil {
+					results = append(results, fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", id, verified.Shards, verified.Verification.Seconds)+caveat(verified.Summary))
+				}
+			}
+			return strings.Join(results, "\n"), err
 		})
 	}
 	return b.command("verify", "Restore a backup into a scratch server, check it, and record the result", commandline.Arguments(0, 0), define, run)

@@ -58,7 +58,7 @@ func volumeSnapshotsCommand(b builder) *cobra.Command {
 		f.output()
 	}
 	cmd := b.command("volume-snapshots", "List the sets of volume snapshots", commandline.Arguments(0, 0), define, runVolumeSnapshots)
-	cmd.AddCommand(takeSnapshotsCommand(b), pruneSnapshotsCommand(b), restoreSnapshotsCommand(b))
+	cmd.AddCommand(takeSnapshotsCommand(b), pruneSnapshotsCommand(b), restoreSnapshotsCommand(b), reclaimVolumesCommand(b))
 	return cmd
 }
 
@@ -73,6 +73,9 @@ func runVolumeSnapshots(ctx context.Context, s *settings, _ []string) error {
 	sets, err := client.List(ctx)
 	if err != nil {
 		return err
+	}
+	if err := client.MarkOrphans(ctx, sets); err != nil {
+		s.log.Warn(err.Error())
 	}
 	return s.show(setList(sets))
 }
@@ -95,6 +98,11 @@ func (l setList) Text() string {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\n", set.ID, age(set.Created), strings.Map(visible, set.Server), len(set.Peers), set.Points, strings.Map(visible, cmp.Or(set.Problem, state)))
 	}
 	_ = table.Flush()
+	for _, set := range l {
+		if set.SourceGone {
+			fmt.Fprintf(&text, "%s: a source claim is gone; with a driver that deletes snapshots with their volume, so is the set\n", set.ID)
+		}
+	}
 	return text.String()
 }
 
@@ -108,16 +116,25 @@ func (f *flags) pruningSnapshots(o *volumesnapshot.PruneOptions) {
 func takeSnapshotsCommand(b builder) *cobra.Command {
 	var take volumesnapshot.TakeOptions
 	var prune volumesnapshot.PruneOptions
+	var schedule string
+	var readyWithin time.Duration
 	define := func(f *flags) {
 		f.cluster()
 		f.kubernetes()
 		f.pruningSnapshots(&prune)
 		f.StringVar(&take.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
 		f.duration(&take.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
+		f.StringVar(&schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
+		f.duration(&readyWithin, "ready-within", 0, "time after which a set that is not ready to use is given up; 0: shortly before the next run of --schedule")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
+		interval, err := volumesnapshot.BeforeNextRun(schedule, time.Now())
+		if err != nil {
+			return commandline.UsageError{Err: err}
+		}
+		take.ReadyBy = time.Now().Add(cmp.Or(readyWithin, interval))
 		job := reporting{object: s.volumeSnapshots.object, name: volumesnapshot.OperationTake, unit: "volumes"}
-		err := s.operate(ctx, job, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		err = s.operate(ctx, job, func(ctx context.Context, progress *backup.Progress) (string, error) {
 			return takeSnapshots(ctx, s, take, progress)
 		})
 		if err != nil {
@@ -205,53 +222,6 @@ func pruneSnapshots(ctx context.Context, s *settings, o volumesnapshot.PruneOpti
 		kept, deleted, err := client.Prune(ctx, o)
 		return fmt.Sprintf("kept %d sets, and %s %d %v", kept, s.deleted(), len(deleted), deleted), err
 	})
-}
-
-func restoreSnapshotsCommand(b builder) *cobra.Command {
-	var o volumesnapshot.RestoreOptions
-	define := func(f *flags) {
-		f.snapshotSource()
-		f.StringVar(&o.To.Namespace, "to-namespace", "", "namespace of the claims (default: that of the snapshots)")
-		f.StringVar(&o.Release, "to-release", "", "name of the Helm release that will use the claims (default: the same as before)")
-		f.StringVar(&o.To.StatefulSet, "to-statefulset", "", "name of its StatefulSet, if it has nameOverride or fullnameOverride")
-		f.StringVar(&o.Class, "storage-class", "", "StorageClass of the claims, of the same driver (default: the same as before)")
-		f.BoolVar(&o.DryRun, "dry-run", false, "check everything and create nothing")
-	}
-	run := func(ctx context.Context, s *settings, args []string) error {
-		if len(args) == 1 {
-			if o.Set = args[0]; o.Set == "" {
-				return commandline.Usage("the name of the set is empty")
-			}
-		}
-		if o.To.StatefulSet != "" && o.Release == "" {
-			return commandline.Usage("--to-statefulset needs --to-release: the claims have the name of the release as a label")
-		}
-		o.To = kube.Names{Namespace: cmp.Or(o.To.Namespace, s.namespace), StatefulSet: cmp.Or(o.To.StatefulSet, fullname(o.Release), s.statefulSet)}
-		client, err := s.snapshotClient()
-		if err != nil {
-			return err
-		}
-		set, err := client.Restore(ctx, o)
-		if err != nil {
-			return err
-		}
-		created := "Created"
-		if o.DryRun {
-			created = "Would create"
-		}
-		return s.printf("%s %d claims for StatefulSet %s in namespace %s from set %s, which is %s old.\n"+
-			"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n",
-			created, len(set.Peers), o.To.StatefulSet, o.To.Namespace, set.ID, age(set.Created), strings.Map(visible, set.Server))
-	}
-	return b.command("restore [SET]", "Create the claims of a new release from a set, by default the newest (with your own kubeconfig)", commandline.Arguments(0, 1), define, run)
-}
-
-// fullname returns the name that the chart gives the StatefulSet of a release; "" for no release.
-func fullname(release string) string {
-	if release == "" || strings.Contains(release, "qdrant") {
-		return release
-	}
-	return release + "-qdrant"
 }
 
 func (s *settings) monitorVolumeSnapshots(ctx context.Context, client *kube.Client, registerer prometheus.Registerer) error {

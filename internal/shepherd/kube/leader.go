@@ -15,27 +15,28 @@ import (
 var ErrLeadershipLost = errors.New("leadership lost")
 
 // LeaderTiming has the duration of the leader's Lease, the deadline for renewing it, and the interval between
-// attempts.
-type LeaderTiming struct{ Lease, Renew, Retry time.Duration }
+// attempts. GiveUp bounds how long attempts to acquire it may end with errors; 0 means for ever.
+type LeaderTiming struct{ Lease, Renew, Retry, GiveUp time.Duration }
 
 // DefaultLeaderTiming is the default of Kubernetes' controllers.
 var DefaultLeaderTiming = LeaderTiming{Lease: 15 * time.Second, Renew: 10 * time.Second, Retry: 2 * time.Second}
 
-// Lead waits until it holds the leader's Lease, and then runs lead; lead's context ends when the Lease is lost. The
-// chart creates the Lease. Lead gives the Lease back only after lead has returned: a successor must not begin while
+// Lead waits until it holds the leader's Lease, and then runs lead; lead's context ends when the Lease is lost.
+// Lead gives the Lease back only after lead has returned: a successor must not begin while
 // this process still finishes a call.
 func (c *Client) Lead(ctx context.Context, who string, timing LeaderTiming, lead func(context.Context) error) error {
 	election, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	var result error
 	started, ended := make(chan struct{}), make(chan struct{})
+	lock := &observedLock{timing: timing, giveUp: stop, Interface: &resourcelock.LeaseLock{
+		LeaseMeta:  metav1.ObjectMeta{Namespace: c.names.Namespace, Name: c.names.Leader},
+		Client:     c.api.CoordinationV1(),
+		LockConfig: resourcelock.ResourceLockConfig{Identity: who},
+	}}
 	elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
-		Name: c.names.Leader,
-		Lock: &resourcelock.LeaseLock{
-			LeaseMeta:  metav1.ObjectMeta{Namespace: c.names.Namespace, Name: c.names.Leader},
-			Client:     c.api.CoordinationV1(),
-			LockConfig: resourcelock.ResourceLockConfig{Identity: who},
-		},
+		Name:            c.names.Leader,
+		Lock:            lock,
 		LeaseDuration:   timing.Lease,
 		RenewDeadline:   timing.Renew,
 		RetryPeriod:     timing.Retry,
@@ -69,11 +70,9 @@ func (c *Client) Lead(ctx context.Context, who string, timing LeaderTiming, lead
 	})
 	defer waiting()
 	elector.Run(election)
-	select {
-	case <-started:
-		<-ended
-	default:
-		return ctx.Err()
+	if !lock.acquired {
+		return fmt.Errorf("acquiring Lease %s: %w", c.names.Leader, errors.Join(lock.reason, ctx.Err()))
 	}
+	<-ended
 	return result
 }

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Permit is the stop permit: a Lease that one pod at a time holds while it restarts. The chart creates the Lease;
+// Permit is the stop permit: a Lease that one pod at a time holds while it restarts. The chart or tend creates the Lease;
 // this type only reads and updates it. The holder's clock sets the expiry and the reader's clock checks it, so clocks
 // must differ by less than the duration of a permit. A renewal in the future, by a clock that was wrong, expires one
 // duration after the reader first saw it.

@@ -63,7 +63,7 @@ func (s *state) Collect(metrics chan<- prometheus.Metric) {
 		s.log.Warn("the certificate for clients cannot be read", "file", s.certificate, "error", err)
 		return
 	}
-	gauge(s.expiry, float64(chain[0].NotAfter.Unix()))
+	gauge(s.expiry, float64(certs.FirstToExpire(chain, nil).NotAfter.Unix()))
 }
 
 type connections struct{ accepted, reading, writing, waiting uint64 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -91,7 +92,19 @@ func rewriteConsensus(storage string, r kube.Restored, uri func(ordinal int) str
 	for ordinal, peer := range r.Peers {
 		addresses[peer] = trimmed(uri(ordinal)) + "/"
 	}
+	old := struct {
+		Addresses map[clusterapi.PeerID]string `json:"peer_address_by_id"`
+		Metadata  map[string]json.RawMessage   `json:"cluster_metadata"`
+	}{Metadata: map[string]json.RawMessage{}}
+	if err := readJSON(filepath.Join(storage, raftFile), &old); err != nil {
+		return err
+	}
+	// A copy beside its source is another cluster, which must not prune the backups of the source.
+	if !slices.Equal(serviceOf(old.Addresses[r.Peers[0]]), serviceOf(uri(0))) {
+		old.Metadata[clusterapi.IdentityKey] = strconv.AppendQuote(nil, r.ID)
+	}
 	err := replaceFields(filepath.Join(storage, raftFile), map[string]any{
+		"cluster_metadata":     old.Metadata,
 		"peer_address_by_id":   addresses,
 		"latest_snapshot_meta": map[string]uint64{"term": r.Term, "index": r.Commit},
 		"apply_progress_queue": []uint64{r.Commit + 1, r.Commit},

@@ -23,7 +23,12 @@ func (c Client) Monitor(ctx context.Context, jobs *backupstatus.Jobs, rpo time.D
 	usable := gauge("shepherd_volume_snapshot_sets", "Sets of volume snapshots that can be restored.")
 	newest := gauge("shepherd_volume_snapshot_newest_timestamp_seconds", "Start of the newest set that can be restored; 0 if there is none.")
 	return jobs.Follow(ctx, backupstatus.Following{
-		Operations: []string{OperationTake, OperationPrune}, Copying: []string{OperationTake},
+		Operations: []string{OperationTake, OperationPrune},
+		// The Job counts volumes only after the cut. Shards may move while the driver uploads.
+		Copying: func(data map[string]string) bool {
+			r := backupstatus.Read(data, OperationTake)
+			return r.Running && r.Shards == 0
+		},
 		Failed:   gauge("shepherd_volume_snapshot_failed", "1 if the last volumeSnapshot, volumeSnapshotPrune or list has failed.", "operation"),
 		Progress: gauge("shepherd_volume_snapshot_progress_ratio", "Share of the snapshots of a running Job that are ready to use.", "operation"),
 		List: func(ctx context.Context) error {

@@ -27,10 +27,12 @@ type RestoreOptions struct {
 	// Class is the StorageClass of the claims; if it is empty, that of the source is kept.
 	Class  string
 	DryRun bool
+	// InPlace replaces the data claims that exist, and keeps their PersistentVolumes.
+	InPlace bool
 }
 
 // Restore creates the data claims of a StatefulSet from a set, and returns the set. The StatefulSet must not exist or have no
-// pods, and no other data claim of it may exist. A restore that was interrupted can be repeated.
+// pods, and without InPlace no other data claim of it may exist. A restore that was interrupted can be repeated.
 func (c Client) Restore(ctx context.Context, o RestoreOptions) (Set, error) {
 	set, err := c.choose(ctx, o.Set)
 	if err != nil {
@@ -40,7 +42,11 @@ func (c Client) Restore(ctx context.Context, o RestoreOptions) (Set, error) {
 	// because the set did not exist when they were restored themselves.
 	mark := kube.Restored{Set: set.ID, Term: set.Term, Commit: set.Commit, Peers: set.Peers}
 	mark.ID = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, c.Names, set.ID, set.Started.UnixNano(), o.To)))[:16]
-	if err := c.checkTarget(ctx, o.To, mark); err != nil {
+	old, err := c.checkTarget(ctx, o, mark)
+	if err == nil && len(old) > 0 {
+		err = c.vacate(ctx, o, old)
+	}
+	if err != nil {
 		return set, err
 	}
 	create := metav1.CreateOptions{}
@@ -84,21 +90,23 @@ func (c Client) choose(ctx context.Context, id string) (Set, error) {
 	return *set, nil
 }
 
-// checkTarget returns an error if a pod could start before all claims exist, or on a volume from another time.
-func (c Client) checkTarget(ctx context.Context, to kube.Names, mark kube.Restored) error {
+// checkTarget returns an error if a pod could start before all claims exist, or on a volume from another time. It returns the
+// claims that a restore in place replaces.
+func (c Client) checkTarget(ctx context.Context, o RestoreOptions, mark kube.Restored) (old []kube.Volume, err error) {
+	to := o.To
 	target := kube.New(c.Core, to)
 	set, err := target.StatefulSet(ctx)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case set.NamespaceEnding:
-		return fmt.Errorf("namespace %s does not exist or is being deleted: create it first", to.Namespace)
+		return nil, fmt.Errorf("namespace %s does not exist or is being deleted: create it first", to.Namespace)
 	case set.Replicas > 0:
-		return fmt.Errorf("StatefulSet %s in namespace %s has %d pods: uninstall its release or scale it to 0, or restore into another namespace or release", to.StatefulSet, to.Namespace, set.Replicas)
+		return nil, fmt.Errorf("StatefulSet %s in namespace %s has %d pods: uninstall its release or scale it to 0, or restore into another namespace or release", to.StatefulSet, to.Namespace, set.Replicas)
 	}
 	volumes, err := target.Volumes(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, v := range volumes {
 		if v.Template != kube.DataTemplate {
@@ -106,13 +114,16 @@ func (c Client) checkTarget(ctx context.Context, to kube.Names, mark kube.Restor
 		}
 		claim, _, err := target.Claim(ctx, v.Ordinal)
 		if err != nil && !kube.IsUnreadable(err) {
-			return err
+			return nil, err
 		}
-		if v.Deleting || claim.Restored == nil || claim.Restored.ID != mark.ID {
-			return fmt.Errorf("claim %s exists in namespace %s, and a restore deletes nothing: delete the data claims of all ordinals first, or restore into another namespace or release", v.Claim, to.Namespace)
+		switch own := !v.Deleting && claim.Restored != nil && claim.Restored.ID == mark.ID; {
+		case o.InPlace && (!own || claim.Starts > 0):
+			old = append(old, v)
+		case !own:
+			return nil, fmt.Errorf("claim %s exists in namespace %s: add --in-place, which keeps its volume, or restore into another namespace or release", v.Claim, to.Namespace)
 		}
 	}
-	return nil
+	return old, nil
 }
 
 // share creates a VolumeSnapshot in another namespace that refers to the same snapshot of the driver. A claim can be

@@ -7,6 +7,7 @@ import (
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -103,4 +104,54 @@ func TestRestore(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRestoreInPlace(t *testing.T) {
+	t.Parallel()
+	inBubble(t, "keeps the volumes until the pods are ready", func(t *testing.T, w *fixture) {
+		w.take()
+		volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv"}, Spec: corev1.PersistentVolumeSpec{
+			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete, ClaimRef: &corev1.ObjectReference{Namespace: "production"},
+		}}
+		require.NoError(t, w.core.Tracker().Add(volume))
+		policy := func() string {
+			now, _ := w.core.Tracker().Get(corev1.SchemeGroupVersion.WithResource("persistentvolumes"), "", "pv")
+			return string(now.(*corev1.PersistentVolume).Spec.PersistentVolumeReclaimPolicy)
+		}
+		pods := func(all, ready int32) {
+			_, err := w.Core.AppsV1().StatefulSets("production").Update(t.Context(), &appsv1.StatefulSet{
+				ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: appsv1.StatefulSetSpec{Replicas: &all}, Status: appsv1.StatefulSetStatus{ReadyReplicas: ready},
+			}, metav1.UpdateOptions{})
+			require.NoError(t, err)
+		}
+		var atDeletion []string
+		w.core.PrependReactor("delete", "persistentvolumeclaims", func(k8stesting.Action) (bool, runtime.Object, error) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			atDeletion = append(atDeletion, policy())
+			return false, nil, nil
+		})
+		pods(0, 0)
+		for range 2 {
+			_, err := w.Restore(t.Context(), RestoreOptions{To: w.Names, InPlace: true})
+			require.NoError(t, err)
+		}
+		assert.Equal(t, []string{"Retain", "Retain", "Retain"}, atDeletion)
+		pods(3, 2)
+		_, err := w.Reclaim(t.Context())
+		require.ErrorContains(t, err, "2 of 3 pods")
+		assert.Equal(t, "Retain", policy())
+		pods(3, 3)
+		_, err = w.Reclaim(t.Context())
+		require.NoError(t, err)
+		assert.Equal(t, "Delete", policy())
+	})
+	inBubble(t, "a set whose claim is gone is marked", func(t *testing.T, w *fixture) {
+		sets := Sets{w.take()}
+		require.NoError(t, w.MarkOrphans(t.Context(), sets))
+		assert.False(t, sets[0].SourceGone)
+		require.NoError(t, w.Core.CoreV1().PersistentVolumeClaims("production").Delete(t.Context(), w.Names.Claim(1), metav1.DeleteOptions{}))
+		require.NoError(t, w.MarkOrphans(t.Context(), sets))
+		assert.True(t, sets[0].SourceGone)
+	})
 }

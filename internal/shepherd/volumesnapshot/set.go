@@ -77,6 +77,8 @@ type Set struct {
 	// Complete is true once the set was finished. Problem says why it cannot be restored all the same.
 	Complete bool   `json:"complete"`
 	Problem  string `json:"problem,omitempty"`
+	// SourceGone is true if one of its claims was deleted since. See MarkOrphans.
+	SourceGone bool `json:"sourceGone,omitempty"`
 
 	accepted bool
 	// unknown is true if a record cannot be read, perhaps because a newer version wrote it.

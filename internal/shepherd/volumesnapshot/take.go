@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
@@ -26,10 +27,12 @@ type TakeOptions struct {
 	// Look returns a picture of the cluster from so many pods. Sync writes the changes of a pod's data volume to its device.
 	Look func(ctx context.Context, pods int) topology.Picture
 	Sync func(ctx context.Context, pod string) error
-	// Patience bounds each wait of an attempt: for a cluster at rest, and for the driver to cut the volumes. The wait until the
-	// snapshots are ready to use has no bound, because a driver may upload them for hours.
+	// Patience bounds each wait of an attempt: for a cluster at rest, and for the driver to cut the volumes. It also bounds how
+	// long the driver may report an error after that.
 	Patience time.Duration
-	// Progress receives how many snapshots are ready to use, of how many.
+	// ReadyBy is when snapshots that are not ready to use count as failed; zero means never. EBS reports no error for them.
+	ReadyBy time.Time
+	// Progress receives how many snapshots are ready to use, of how many. The first call comes after the cut.
 	Progress func(done, all int)
 	Log      *slog.Logger
 }
@@ -86,16 +89,22 @@ func (c Client) attempt(ctx context.Context, o TakeOptions) (id string, err erro
 	}
 	cutting, cancel := context.WithTimeout(ctx, o.Patience)
 	defer cancel()
-	if _, err := c.await(cutting, id, "the driver to cut the volumes", wasCut, func(int, int) {}); err != nil {
+	if _, err := c.await(cutting, id, "the driver to cut the volumes", wasCut, o.Patience, func(int, int) {}); err != nil {
 		return id, err
 	}
 	ended := time.Now()
 	if err := c.confirm(ctx, o, cut); err != nil {
 		return id, fmt.Errorf("%w: %w", errMoved, err)
 	}
-	set, err := c.await(ctx, id, "the snapshots to be ready", ready, o.Progress)
+	uploading := ctx
+	if !o.ReadyBy.IsZero() {
+		var cancel context.CancelFunc
+		uploading, cancel = context.WithTimeout(ctx, max(time.Until(o.ReadyBy), confirmFor))
+		defer cancel()
+	}
+	set, err := c.await(uploading, id, "the snapshots to be ready", ready, o.Patience, o.Progress)
 	if err != nil {
-		return id, err
+		return id, fmt.Errorf("%w; if the driver is only slow, raise --ready-within (volumeSnapshots.readyWithin)", err)
 	}
 	return id, c.mark(ctx, set, map[string]string{LabelComplete: "true"}, map[string]string{annotationEnded: ended.UTC().Format(time.RFC3339Nano)})
 }
@@ -185,9 +194,10 @@ func (c Client) create(ctx context.Context, id, class string, claim *corev1.Pers
 	return nil
 }
 
-// await waits until all snapshots of a set have reached a stage. An error in a status does not end the wait, because the
+// await waits until all snapshots of a set have reached a stage. An error in a status ends the wait only if it lasts, because the
 // controller tries again.
-func (c Client) await(ctx context.Context, id, what string, reached func(snapshotv1.VolumeSnapshotStatus) bool, progress func(done, all int)) (set Set, err error) {
+func (c Client) await(ctx context.Context, id, what string, reached func(snapshotv1.VolumeSnapshotStatus) bool, patience time.Duration, progress func(done, all int)) (set Set, err error) {
+	healthy := time.Now()
 	err = wait.Until(ctx, what, wait.Options{Every: poll}, func(ctx context.Context) error {
 		sets, err := c.list(ctx, id)
 		if err != nil {
@@ -199,6 +209,11 @@ func (c Client) await(ctx context.Context, id, what string, reached func(snapsho
 		set = sets[0]
 		done, err := set.count(reached)
 		progress(done, len(set.Peers))
+		if !slices.ContainsFunc(set.members, func(m member) bool { return m.Status != nil && m.Status.Error != nil && !reached(*m.Status) }) {
+			healthy = time.Now()
+		} else if time.Since(healthy) > patience {
+			return wait.Permanent(err)
+		}
 		return err
 	})
 	return set, err

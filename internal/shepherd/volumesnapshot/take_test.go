@@ -3,16 +3,19 @@ package volumesnapshot
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -137,4 +140,37 @@ func TestTake(t *testing.T) {
 		assert.ErrorContains(t, err, "is not ready")
 		assert.Empty(t, w.sets())
 	})
+}
+
+func TestAFailedSnapshotIsGivenUp(t *testing.T) {
+	t.Parallel()
+	for want, failure := range map[time.Duration]*snapshotv1.VolumeSnapshotError{9 * time.Minute: nil, 10 * time.Second: {Message: new("FAILED")}} {
+		inBubble(t, want.String(), func(t *testing.T, w *fixture) {
+			w.driver = func(s *snapshotv1.VolumeSnapshot) {
+				s.Status = &snapshotv1.VolumeSnapshotStatus{CreationTime: new(metav1.Now()), Error: failure}
+			}
+			o, began := w.options(), time.Now()
+			within, err := BeforeNextRun("0,10 1 * * *", began)
+			require.NoError(t, err)
+			o.ReadyBy = began.Add(within)
+			_, err = w.Take(t.Context(), o)
+			require.ErrorContains(t, err, "the snapshots to be ready")
+			assert.WithinDuration(t, began.Add(want), time.Now(), 5*time.Second)
+			assert.Empty(t, w.sets())
+		})
+	}
+}
+
+func TestBalancingResumesAfterTheCut(t *testing.T) {
+	t.Parallel()
+	for volumes, paused := range map[int64]bool{0: true, 3: false} {
+		inBubble(t, fmt.Sprint(paused), func(t *testing.T, w *fixture) {
+			data := map[string]string{}
+			backupstatus.Report{At: time.Now(), Running: true, Shards: volumes}.Write(data, OperationTake)
+			jobs := &backupstatus.Jobs{Interval: time.Hour, Reports: func(context.Context) (map[string]string, error) { return data, nil }}
+			go func() { _ = w.Monitor(t.Context(), jobs, time.Hour, prometheus.NewRegistry()) }()
+			synctest.Wait()
+			assert.Equal(t, paused, jobs.Busy())
+		})
+	}
 }

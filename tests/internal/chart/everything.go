@@ -59,8 +59,10 @@ proxy:
   trustedNetworks: [10.0.0.0/8]
   proxyProtocol: true
   limits: {requestsPerSecondOfKey: 50}
-ingress: {enabled: true, className: nginx, annotations: {example.org/ingress: rest}, hosts: [{host: qdrant.example.org}, {host: "*.example.org", paths: [{path: /collections, pathType: Exact, port: grpc}]}], tls: [{secretName: ingress-tls, hosts: [qdrant.example.org]}]}
+ingress: {enabled: true, grpc: {enabled: true, hosts: [{host: grpc.example.org}]}, className: nginx, annotations: {example.org/ingress: rest}, hosts: [{host: qdrant.example.org}, {host: "*.example.org", paths: [{path: /collections, pathType: Exact, port: grpc}]}], tls: [{secretName: ingress-tls, hosts: [qdrant.example.org]}]}
+mesh: {provider: istio}
 gateway:
+  backendTLSPolicy: {enabled: true, hostname: qdrant.example.org, caConfigMap: public-ca}
   httpRoute: {enabled: true, parentRefs: [{name: gateway, namespace: gateways, sectionName: rest}], hostnames: [rest.example.org, "*.example.org"], annotations: {example.org/route: rest}}
   grpcRoute: {enabled: true, parentRefs: [{name: gateway, namespace: gateways, sectionName: grpc}], hostnames: [grpc.example.org], annotations: {example.org/route: grpc}}
 shepherd: {enabled: true, image: {repository: example.org/shepherd, tag: everything}}

@@ -5,6 +5,7 @@ package crds
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -29,6 +30,8 @@ type Project struct {
 	Module, Version string
 	// Directory is the directory of the definitions in the module.
 	Directory string
+	// Bundle is the file in it that has all definitions, if they do not have one each.
+	Bundle string
 	// Resources are those that are read; the others are many, and large.
 	Resources []string
 }
@@ -47,7 +50,7 @@ var Projects = []Project{
 		Group:     "gateway.networking.k8s.io",
 		Module:    "sigs.k8s.io/gateway-api",
 		Directory: "config/crd/standard",
-		Resources: []string{"grpcroutes", "httproutes"},
+		Resources: []string{"backendtlspolicies", "grpcroutes", "httproutes"},
 	},
 	{
 		Group:     "snapshot.storage.k8s.io",
@@ -61,6 +64,12 @@ var Projects = []Project{
 		Directory: "deploy/crds",
 		Resources: []string{"certificates", "certificaterequests", "issuers"},
 	},
+	{
+		Group:  "networking.istio.io",
+		Module: "istio.io/api", Version: "v1.32.2",
+		Directory: "kubernetes", Bundle: "customresourcedefinitions.gen.yaml",
+		Resources: []string{"destinationrules"},
+	},
 }
 
 // Definitions reads those of the project's Resources, in their order.
@@ -71,7 +80,7 @@ func (p Project) Definitions(ctx context.Context) ([]*unstructured.Unstructured,
 	}
 	var definitions []*unstructured.Unstructured
 	for _, resource := range p.Resources {
-		definition, err := read(filepath.Join(module, filepath.FromSlash(p.Directory), p.Group+"_"+resource+".yaml"))
+		definition, err := read(filepath.Join(module, filepath.FromSlash(p.Directory), cmp.Or(p.Bundle, p.Group+"_"+resource+".yaml")), resource+"."+p.Group)
 		if err != nil {
 			return nil, fmt.Errorf("definition of %s.%s: %w", resource, p.Group, err)
 		}
@@ -80,10 +89,15 @@ func (p Project) Definitions(ctx context.Context) ([]*unstructured.Unstructured,
 	return definitions, nil
 }
 
-func read(path string) (*unstructured.Unstructured, error) {
+func read(path, name string) (*unstructured.Unstructured, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
+	}
+	for document := range bytes.SplitSeq(text, []byte("\n---\n")) {
+		if bytes.Contains(document, []byte("\n  name: "+name+"\n")) {
+			text = document
+		}
 	}
 	content, err := yaml.YAMLToJSON(text)
 	if err != nil {

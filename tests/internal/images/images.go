@@ -24,7 +24,7 @@ const (
 	// MetricsServer provides the metrics for the HorizontalPodAutoscaler in the autoscaling tests.
 	MetricsServer = "registry.k8s.io/metrics-server/metrics-server:v0.9.0"
 	// Nginx is the image of the proxy in values.yaml and in compose.proxy.yaml.
-	Nginx = "docker.io/nginxinc/nginx-unprivileged:1.30.0"
+	Nginx = "docker.io/nginxinc/nginx-unprivileged:1.30.6"
 )
 
 // Qdrant returns the image of the server: E2E_QDRANT_IMAGE, or that of the chart. Probe pods use its bash.

@@ -23,6 +23,16 @@ var alertCases = map[string]struct {
 		fires:  []string{`up{job="qdrant", instance="a"} 0x90`},
 		silent: []string{`up{job="qdrant", instance="a"} 1x90`, `up{job="qdrant", instance="a"} 0 1x90`, `up{job="other", instance="a"} 0x90`},
 	},
+	"QdrantMetricsAbsent": {
+		fires: []string{
+			`up{job="qdrant", instance="a"} 1x90`,
+		},
+		silent: []string{
+			`up{job="qdrant", instance="a"} 1x90
+			app_status_recovery_mode{job="qdrant", instance="a"} 0x90`,
+			`up{job="qdrant", instance="a"} 0x90`,
+		},
+	},
 	"QdrantAbsent": {
 		fires:  []string{`up{job="other", instance="a"} 1x90`},
 		silent: []string{`up{job="qdrant", instance="a"} 0x90`},
@@ -177,6 +187,21 @@ var alertCases = map[string]struct {
 		fires:  []string{inodes(5, 100)},
 		silent: []string{inodes(50, 100), inodes(0, 0)},
 	},
+	"QdrantKubernetesMetricsAbsent": {
+		fires: []string{
+			`container_memory_working_set_bytes{namespace="qdrant", pod="qdrant-pods"} 1x90
+			kube_pod_status_ready{namespace="qdrant", pod="qdrant-pods"} 1x90`,
+			`kubelet_volume_stats_available_bytes{namespace="qdrant", persistentvolumeclaim="qdrant-claims"} 1x90
+			container_memory_working_set_bytes{namespace="qdrant", pod="qdrant-pods"} 1x90`,
+			`kubelet_volume_stats_available_bytes{namespace="qdrant", persistentvolumeclaim="qdrant-claims"} 1x90
+			kube_pod_status_ready{namespace="qdrant", pod="qdrant-pods"} 1x90`,
+		},
+		silent: []string{
+			`kubelet_volume_stats_available_bytes{namespace="qdrant", persistentvolumeclaim="qdrant-claims"} 1x90
+			container_memory_working_set_bytes{namespace="qdrant", pod="qdrant-pods"} 1x90
+			kube_pod_status_ready{namespace="qdrant", pod="qdrant-pods"} 1x90`,
+		},
+	},
 	"QdrantClaimPending": {
 		fires: []string{`kube_persistentvolumeclaim_status_phase{namespace="qdrant", persistentvolumeclaim="qdrant-claims", phase="Pending"} 1x90`},
 		silent: []string{
@@ -218,6 +243,45 @@ var alertCases = map[string]struct {
 		silent: []string{`kube_pod_status_ready{namespace="qdrant", pod="qdrant-pods", condition="true"} 1x90`, `kube_pod_status_ready{namespace="qdrant", pod="qdrant-pods", condition="true"} 0x10 1x80`},
 	},
 
+	"ShepherdMetricsAbsent": {
+		fires: []string{
+			`shepherd_leader{job="shepherd"} 1x90
+			up{job="shepherd", container="shepherd-watch"} 1x90`,
+			`shepherd_leader{job="shepherd"} 1x90
+			shepherd_last_observation_timestamp_seconds{job="shepherd"} 1x90`,
+			`shepherd_leader{job="shepherd"} 1x90
+			up{job="shepherd", container="shepherd-watch"} 1x90
+			shepherd_last_observation_timestamp_seconds{job="shepherd"} 1x90
+			shepherd_backup_objective_seconds{job="shepherd"} 1x90`,
+			`shepherd_leader{job="shepherd"} 1x90
+			up{job="shepherd", container="shepherd-watch"} 1x90
+			shepherd_last_observation_timestamp_seconds{job="shepherd"} 1x90
+			shepherd_volume_snapshot_objective_seconds{job="shepherd"} 1x90`,
+			`shepherd_leader{job="shepherd"} 1x90
+			up{job="shepherd", container="shepherd-watch"} 1x90
+			shepherd_last_observation_timestamp_seconds{job="shepherd"} 1x90
+			shepherd_certificate_pending{job="shepherd"} 1x90`,
+		},
+		silent: []string{
+			`shepherd_leader{job="shepherd"} 1x90
+			up{job="shepherd", container="shepherd-watch"} 1x90
+			shepherd_last_observation_timestamp_seconds{job="shepherd"} 1x90
+			shepherd_backup_objective_seconds{job="shepherd"} 1x90
+			shepherd_backup_newest_timestamp_seconds{job="shepherd"} 1x90`,
+		},
+	},
+	"ShepherdNotLeading": {
+		fires: []string{
+			`up{job="shepherd", container="tend"} 1x90`,
+			`up{job="shepherd", container="tend"} 1x90
+			shepherd_leader{job="shepherd"} 0x90`,
+		},
+		silent: []string{
+			`up{job="shepherd", container="tend"} 1x90
+			shepherd_leader{job="shepherd"} 1x90`,
+			`up{job="shepherd", container="tend"} 0x90`,
+		},
+	},
 	"ShepherdTendDown": {
 		fires: []string{
 			tend("up", "", "0x90"),
@@ -396,6 +460,14 @@ var alertCases = map[string]struct {
 	"ShepherdVolumeSnapshotsFailed": {
 		fires:  []string{tend("shepherd_volume_snapshot_failed", `, operation="volumeSnapshotPrune"`, "1x90")},
 		silent: []string{tend("shepherd_volume_snapshot_failed", `, operation="list"`, "0x10 1x5 0x70")},
+	},
+	"QdrantProxyAbsent": {
+		fires: []string{
+			`up{job="shepherd", container="tend"} 1x90`,
+		},
+		silent: []string{
+			`shepherd_proxy_up{job="shepherd"} 0x90`,
+		},
 	},
 	"QdrantProxyDown": {
 		fires: []string{

@@ -25,6 +25,8 @@ var samples = parse(map[string][]string{
 	"networkPolicy.extraIngress":               {`[]`, `[{from: [{podSelector: {}}], ports: [{port: 6333}]}]`},
 	"networkPolicy.extraEgress":                {`[]`, `[{to: [{ipBlock: {cidr: 0.0.0.0/0}}]}]`},
 	"ingress.hosts":                            {`[{host: a.example.org}]`, `[{host: "*.example.org", paths: [{path: /a, pathType: Exact, port: grpc}]}]`},
+	"ingress.grpc.hosts":                       {`[{host: b.example.org}]`},
+	"ingress.grpc.tls":                         {`[]`},
 	"ingress.tls":                              {`[]`, `[{secretName: a, hosts: [a.example.org]}]`},
 	"gateway.httpRoute.parentRefs":             {`[{name: g, sectionName: rest}]`},
 	"gateway.grpcRoute.parentRefs":             {`[{name: g, sectionName: grpc}]`, `[{name: g, namespace: gateways}]`},
@@ -49,6 +51,7 @@ var samples = parse(map[string][]string{
 	"proxy.image.registry":      {`null`, `localhost:5000`},
 	"proxy.image.repository":    {`docker.io/nginxinc/nginx-unprivileged`, `nginx`},
 	"proxy.headers":             {`{}`, `{X-Frame-Options: SAMEORIGIN, Referrer-Policy: ""}`},
+	"backup.exclude":            {`[]`, `[a, "b *"]`},
 	"rebalance.untouched":       {`[]`, `[a, "b c"]`},
 
 	// The cluster of the tests has IPv4, and the usual range of node ports.
@@ -103,6 +106,7 @@ var samples = parse(map[string][]string{
 	"backup.store.egress":                    {`[]`, `[{to: [{podSelector: {}}]}]`},
 	"backup.encryption.recipients":           {`[age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]`},
 	"backup.verify.namespace":                {`kube-public`},
+	"backup.store.virtualHostedStyle":        {`false`},
 	"backup.partSize":                        {`5Mi`, `1Gi`},
 	"backup.resources.requests":              {`{}`, `{cpu: 1m, memory: 1Mi}`},
 	"backup.resources.limits":                {`{}`, `{memory: 1.5Gi}`},
@@ -141,4 +145,4 @@ func parse(texts map[string][]string) map[string][]any {
 }
 
 // Base are values without which most of those that are drawn would be refused.
-const Base = `{backup: {store: {bucket: backups}, encryption: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}, verify: {namespace: kube-public}}, auth: {existingSecret: keys}, tls: {existingSecret: certificate}, shepherd: {image: {repository: example.org/shepherd}}, ingress: {hosts: [{host: q.example.org}]}, gateway: {httpRoute: {parentRefs: [{name: g, sectionName: rest}]}, grpcRoute: {parentRefs: [{name: g, sectionName: grpc}]}}, strictMode: {enabled: true}, quotas: {enabled: true}, service: {type: NodePort}, loadBalancer: {sourceRanges: [0.0.0.0/0]}}`
+const Base = `{backup: {store: {bucket: backups}, encryption: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}, verify: {namespace: kube-public}}, auth: {existingSecret: keys}, tls: {existingSecret: certificate}, shepherd: {image: {repository: example.org/shepherd}}, ingress: {grpc: {hosts: [{host: g.example.org}]}, hosts: [{host: q.example.org}]}, gateway: {backendTLSPolicy: {hostname: q.example.org, caConfigMap: ca}, httpRoute: {parentRefs: [{name: g, sectionName: rest}]}, grpcRoute: {parentRefs: [{name: g, sectionName: grpc}]}}, strictMode: {enabled: true}, quotas: {enabled: true}, service: {type: NodePort}, loadBalancer: {sourceRanges: [0.0.0.0/0]}}`

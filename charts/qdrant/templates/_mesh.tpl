@@ -1,0 +1,58 @@
+{{/*
+What a service mesh needs. docs/operations/service-mesh.md has the reason for each excluded port.
+*/}}
+
+{{/* The labels of all pods: podLabels over those of the mesh. */}}
+{{- define "qdrant.podLabels" -}}
+{{- $labels := eq (toString .Values.mesh.provider) "istio" | ternary (dict "sidecar.istio.io/inject" "true") dict -}}
+{{- mergeOverwrite $labels .Values.commonLabels .Values.podLabels | toJson -}}
+{{- end }}
+
+{{/*
+The annotations of all pods: podAnnotations over those of the mesh. The proxy is a client like any other.
+Usage: {{ include "qdrant.podAnnotations" (dict "root" . "proxy" true) | fromJson }}
+*/}}
+{{- define "qdrant.podAnnotations" -}}
+{{- $v := .root.Values -}}
+{{- $inbound := "6335,6336,6337,6338" -}}
+{{- $outbound := concat (empty .proxy | ternary (list 6333) list) (list 6335 6337 6338) $v.networkPolicy.apiServerPorts | toStrings | uniq | join "," -}}
+{{- $meshes := dict
+  "istio" (dict
+    "sidecar.istio.io/nativeSidecar" "true"
+    "traffic.sidecar.istio.io/excludeInboundPorts" $inbound
+    "traffic.sidecar.istio.io/excludeOutboundPorts" $outbound)
+  "linkerd" (dict
+    "linkerd.io/inject" "enabled"
+    "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.beta.linkerd.io/proxy-enable-native-sidecar" "true"
+    "config.linkerd.io/skip-inbound-ports" $inbound
+    "config.linkerd.io/skip-outbound-ports" $outbound) -}}
+{{- mergeOverwrite (get $meshes (toString $v.mesh.provider) | default dict) $v.podAnnotations | toJson -}}
+{{- end }}
+
+{{/*
+The appProtocol of each port by its name. Linkerd detects TLS and other protocols by itself.
+Usage: {{ include "qdrant.mesh.protocols" (dict "root" . "proxy" true) | fromJson }}
+*/}}
+{{- define "qdrant.mesh.protocols" -}}
+{{- $v := .root.Values -}}
+{{- $opaque := eq $v.tls.mode "strict" | ternary "tls" "" -}}
+{{- if .proxy -}}
+{{- $opaque = $v.proxy.proxyProtocol | ternary "tcp" (empty $v.proxy.tls.existingSecret | ternary "" "tls") -}}
+{{- end -}}
+{{- $meshes := dict
+  "istio" (dict "http" ($opaque | default "http") "grpc" ($opaque | default "grpc") "p2p" "tcp")
+  "linkerd" (empty $opaque | ternary (dict "http" "http" "grpc" "kubernetes.io/h2c") dict) -}}
+{{- get $meshes (toString $v.mesh.provider) | default dict | toJson -}}
+{{- end }}
+
+{{/* Egress to the control plane, without which no sidecar starts. */}}
+{{- define "qdrant.mesh.egress" -}}
+{{- if eq (toString .Values.mesh.provider) "istio" }}
+- to: [{namespaceSelector: {}, podSelector: {matchLabels: {app: istiod}}}]
+  ports: [{port: 15012, protocol: TCP}]
+{{- else if .Values.mesh.provider }}
+- to: [{namespaceSelector: {}, podSelector: {matchExpressions: [{key: linkerd.io/control-plane-component, operator: In, values: [destination, identity]}]}}]
+  ports: [{port: 8080, protocol: TCP}, {port: 8086, protocol: TCP}, {port: 8090, protocol: TCP}]
+{{- end }}
+{{- end }}
