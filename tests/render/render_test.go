@@ -89,11 +89,12 @@ func TestEverythingAtOnceStillHolds(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, everything)
 	assert.Equal(t, []string{
-		"Certificate/q-qdrant", "ClusterRole/qdrant-test.q-shepherd", "ClusterRoleBinding/qdrant-test.q-shepherd", "ConfigMap/more", "ConfigMap/q-qdrant",
+		"BackendTLSPolicy/q-qdrant", "Certificate/q-qdrant", "ClusterRole/qdrant-test.q-shepherd", "ClusterRoleBinding/qdrant-test.q-shepherd", "ConfigMap/more", "ConfigMap/q-qdrant",
 		"ConfigMap/q-qdrant-backup", "ConfigMap/q-qdrant-dashboards", "ConfigMap/q-qdrant-proxy", "ConfigMap/q-qdrant-trust", "ConfigMap/q-qdrant-volumes",
 		"ConfigMap/q-shepherd", "CronJob/q-qdrant-backup", "CronJob/q-qdrant-prune", "CronJob/q-qdrant-restore", "CronJob/q-qdrant-verify",
-		"CronJob/q-qdrant-volumes", "Deployment/q-qdrant-proxy", "Deployment/q-shepherd", "GRPCRoute/q-qdrant", "HTTPRoute/q-qdrant",
-		"HorizontalPodAutoscaler/q-qdrant", "Ingress/q-qdrant", "Job/q-qdrant-rollback", "Job/q-qdrant-upgrade", "Lease/q-qdrant-backup",
+		"CronJob/q-qdrant-volumes", "Deployment/q-qdrant-proxy", "Deployment/q-shepherd", "DestinationRule/q-qdrant", "DestinationRule/q-qdrant-proxy", "DestinationRule/q-qdrant-upstream",
+		"GRPCRoute/q-qdrant", "HTTPRoute/q-qdrant",
+		"HorizontalPodAutoscaler/q-qdrant", "Ingress/q-qdrant", "Ingress/q-qdrant-grpc", "Job/q-qdrant-rollback", "Job/q-qdrant-upgrade", "Lease/q-qdrant-backup",
 		"Lease/q-qdrant-stop", "Lease/q-qdrant-volumes", "Lease/q-shepherd", "NetworkPolicy/q-qdrant", "NetworkPolicy/q-qdrant-backup",
 		"NetworkPolicy/q-qdrant-growth", "NetworkPolicy/q-qdrant-proxy", "NetworkPolicy/q-qdrant-prune", "NetworkPolicy/q-qdrant-restore",
 		"NetworkPolicy/q-qdrant-test", "NetworkPolicy/q-qdrant-verify", "NetworkPolicy/q-qdrant-volumes", "NetworkPolicy/q-shepherd", "Pod/q-qdrant-test",

@@ -112,8 +112,6 @@ func TestUntypedObjectsHaveAReason(t *testing.T) {
 	t.Parallel()
 	reasons := map[string]string{
 		"global":                           "belongs to parent charts",
-		"config":                           "Qdrant's own settings, in its words",
-		"collection.quantization":          "Qdrant's own settings, in its words",
 		"podSecurityContext":               "a type of Kubernetes; strict decoding checks it",
 		"securityContext":                  "a type of Kubernetes; strict decoding checks it",
 		"affinity":                         "a type of Kubernetes; strict decoding checks it",
@@ -264,6 +262,10 @@ var changed = map[string]string{
 	"backup.schedule":                          `backup: {schedule: 0 1 * * *}`,
 	"backup.prune.schedule":                    `backup: {prune: {schedule: 0 1 * * *}}`,
 	"backup.verify.schedule":                   `backup: {verify: {schedule: 0 1 * * *}}`,
+	"backup.takeOver":                          `backup: {takeOver: [0123456789abcdef]}`,
+	"volumeSnapshots.readyWithin":              `volumeSnapshots: {readyWithin: 1h}`,
+	"ingress.grpc.hosts":                       `ingress: {grpc: {hosts: [{host: other.example.org}]}}`,
+	"ingress.grpc.tls":                         `ingress: {grpc: {tls: [{secretName: other}]}}`,
 	"backup.window":                            `backup: {window: null}`,
 	"backup.partSize":                          `backup: {partSize: 64Mi}`,
 	"backup.publicKeys":                        `backup: {publicKeys: [MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=]}`,

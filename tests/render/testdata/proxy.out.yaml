@@ -104,8 +104,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -171,8 +179,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -440,7 +456,7 @@ data:
         log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
     
         # Limits of each pod of the proxy, for each client address and for each key.
-        limit_req_zone $binary_remote_addr zone=address:10m rate=200r/s;
+        limit_req_zone $binary_remote_addr zone=address:10m rate=2000r/s;
         limit_conn_zone $binary_remote_addr zone=connections:10m;
         limit_req_status 429;
         limit_conn_status 429;
@@ -464,7 +480,7 @@ data:
             # What the dashboard reads.
             "~^GET /(cluster|telemetry|issues)$" "";
             "~^GET /collections/[^/]+/cluster$" "";
-            "~(?s)^\w+ /collections/.+/(cluster|debug|truncate_unapplied_wal|shards/(?!delete$))" yes;
+            "~^\w+ /collections/[^/]+/((cluster|debug|truncate_unapplied_wal)(/|$)|shards/(?!delete$))" yes;
             "~^\w+ /(collections|aliases|dashboard)(/|$)" "";
             "~^\w+ /(healthz|readyz|livez|health|readiness)?$" "";
             default yes;
@@ -473,6 +489,13 @@ data:
         # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
         map $request_uri $climbs {
             "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
+            # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
+            "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
+        }
+    
+        # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
+        map "$status$upstream_http_retry_after" $retry_after {
+            429 1;
         }
     
         upstream rest {
@@ -507,6 +530,7 @@ data:
             listen 6333 ssl http2;
             access_log /dev/stdout access;
             add_header X-Request-Id $id always;
+            add_header Retry-After $retry_after always;
             add_header Cache-Control "$caching" always;
             proxy_hide_header Cache-Control;
             add_header Content-Security-Policy "$policy" always;
@@ -527,7 +551,7 @@ data:
             proxy_hide_header X-Frame-Options;
             add_header X-Permitted-Cross-Domain-Policies "none" always;
             proxy_hide_header X-Permitted-Cross-Domain-Policies;
-            limit_req zone=address burst=400 nodelay;
+            limit_req zone=address burst=4000 nodelay;
             limit_conn connections 200;
     
             # Errors of the proxy look like those of the server.
@@ -584,7 +608,7 @@ data:
                 proxy_pass http://rest/readyz;
             }
             # Snapshots have any size, and take their time.
-            location ~ /snapshots(/|$) {
+            location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
                 client_max_body_size 0;
                 proxy_read_timeout 1h;
                 proxy_pass http://rest;
@@ -597,7 +621,7 @@ data:
             access_log /dev/stdout access;
             client_max_body_size 0; # as the server
             add_header X-Request-Id $id always;
-            limit_req zone=address burst=400 nodelay;
+            limit_req zone=address burst=4000 nodelay;
             limit_conn connections 200;
     
             # Errors of the proxy are errors of gRPC, which come with the status 200.
@@ -653,6 +677,7 @@ data:
                 add_header X-Request-Id $id always;
                 add_header grpc-status 8 always;
                 add_header grpc-message "too many requests" always;
+                add_header retry-after 1 always;
                 return 200 "";
             }
     
@@ -662,11 +687,16 @@ data:
             grpc_connect_timeout 5s;
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
+            # Snapshots take their time, as on REST.
+            location ~ ^/qdrant\.Snapshots/(Create|List|Delete)$ {
+                grpc_read_timeout 1h;
+                grpc_pass grpc://grpc;
+            }
             location / {
                 return 403;
             }
             # The same as REST allows. qdrant.StorageRead, for example, returns the files of the storage.
-            location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|qdrant\.Snapshots/(Create|List|Delete)$|grpc\.(health|reflection)\.) {
+            location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|grpc\.(health|reflection)\.) {
                 grpc_pass grpc://grpc;
             }
         }
@@ -711,7 +741,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: f9ceb1f70c36602e61c12d71cacd3a3b9e6ad79a79bdc57770719c8512258845
+        checksum/config: 59b1794b5dca563c28c04993e430e385479d1197e29158d299978ef26dc09d41
       labels:
         app: qdrant-proxy
         app.kubernetes.io/instance: q
@@ -741,7 +771,7 @@ spec:
       terminationGracePeriodSeconds: 120
       containers:
         - name: nginx
-          image: "docker.io/nginxinc/nginx-unprivileged:1.30.0"
+          image: "docker.io/nginxinc/nginx-unprivileged:1.30.6"
           imagePullPolicy: IfNotPresent
           command: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
           ports:
@@ -873,6 +903,7 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   
+  
   selector:
     app: qdrant-proxy
     app.kubernetes.io/name: qdrant-proxy
@@ -896,6 +927,7 @@ metadata:
     app.kubernetes.io/version: 1.19.0
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
+  
   
   selector:
     app: "qdrant"
@@ -1070,7 +1102,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2d53a2ad328e62ae18a2a89d0bac64954527d660f9fbfa54a4eff5af0b03e37a
+        checksum/config: cf67eb328825e69dd53c8c4bad2ea7b4ab9271e0641517638e98d411ffaf34cc
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -1317,7 +1349,7 @@ spec:
           fail() { echo "FAIL: $*"; exit 1; }
           
           # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-          key=${API_KEY:-}
+          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
           request() {
             local method=$1 host=$2 path=$3 body=${4:-} status line answer
             exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }

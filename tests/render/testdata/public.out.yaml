@@ -20,6 +20,11 @@ Clients that can connect (networkPolicy.clients)
   Ingress and Gateway controllers need an entry too, such as {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}.
   Clients of a node port connect from the addresses of the nodes: {ipBlock: {cidr: …}}.
 
+WARNING: without shepherd, a renewed certificate needs a restart, or gRPC and the peers keep the old one until it expires:
+  kubectl -n qdrant-test rollout restart statefulset/q-qdrant
+
+WARNING: the backend of the routes accepts only TLS, and a gateway sends plain text without a BackendTLSPolicy (gateway.backendTLSPolicy.enabled).
+
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
   - volume snapshots (volumeSnapshots.enabled)
@@ -111,8 +116,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -178,8 +191,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -355,6 +376,7 @@ spec:
           port: 6333
 ---
 # templates/ingress.yaml
+---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -682,7 +704,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8012fc8c76134ae618a0393255ef7e39adf26b1fc21f71dd1d52a3ae3e05274e
+        checksum/config: a5c624f4f0e80a7b578bf713698df1df6119014d8df1fafdaaa0ce229d6f11ba
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -107,8 +107,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -174,8 +182,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -501,7 +517,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 6017eaef951cd15458732fa4b1b594149c57d20f09080f1343909b044de04b39
+        checksum/config: 9651f93556b3c5e435ce11e9263318d3891bcbb14082b5ccf62706795c262727
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -715,7 +731,7 @@ spec:
           fail() { echo "FAIL: $*"; exit 1; }
           
           # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-          key=${API_KEY:-}
+          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
           request() {
             local method=$1 host=$2 path=$3 body=${4:-} status line answer
             exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }

@@ -118,8 +118,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -185,8 +193,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -387,6 +403,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
             - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:1Gi:,qdrant-snapshots:1Gi:"}
+            - {name: SHEPHERD_REPLICAS, value: "1"}
             - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "false"}
           resources:
             limits:
@@ -466,6 +483,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
             - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:1Gi:,qdrant-snapshots:1Gi:"}
+            - {name: SHEPHERD_REPLICAS, value: "1"}
             - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "true"}
           resources:
             limits:
@@ -2357,6 +2375,10 @@ rules:
     resources: [leases]
     resourceNames: ["q-shepherd"]
     verbs: [get, update]
+  # Argo CD does not apply Leases, so tend creates those that are missing. RBAC cannot limit this verb by name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
   # The holder of the stop permit, for `shepherd status`.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -2471,7 +2493,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: f81ec2958dc36d8c2a3d9422f3a97fa952a0e7d4867ab44a762951fe50e8f78b
+        checksum/config: 16a911bbcb78e1f244ad01104dd66828b33c9596955e57137c9c7d801a6f3073
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

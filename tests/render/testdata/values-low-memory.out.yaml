@@ -110,8 +110,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -177,8 +185,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -527,7 +543,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 38cb19e641229cc028f47507f5d5eec64c6198e057ca2c7eefcdc4e96a6c34ad
+        checksum/config: e599e752b561708081666a8fdd6da28ca0f5a2ac1ea1decb30f404c5a805c2b7
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -761,7 +777,7 @@ spec:
           fail() { echo "FAIL: $*"; exit 1; }
           
           # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-          key=${API_KEY:-}
+          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
           request() {
             local method=$1 host=$2 path=$3 body=${4:-} status line answer
             exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }

@@ -117,8 +117,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -184,8 +192,16 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
-    if [ "${QDRANT__SERVICE__API_KEY-not set}" = '' ]; then
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
       say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
       exit 1
     fi
@@ -386,6 +402,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
             - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:200Gi:qdrant-fast,qdrant-snapshots:100Gi:qdrant-fast"}
+            - {name: SHEPHERD_REPLICAS, value: "1"}
             - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "false"}
           resources:
             limits:
@@ -465,6 +482,7 @@ spec:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
             - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:200Gi:qdrant-fast,qdrant-snapshots:100Gi:qdrant-fast"}
+            - {name: SHEPHERD_REPLICAS, value: "1"}
             - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "true"}
           resources:
             limits:
@@ -1282,6 +1300,21 @@ spec:
         for: 15m
         labels:
           severity: warning
+      - alert: QdrantKubernetesMetricsAbsent
+        annotations:
+          description: Prometheus has no metrics from {{ $labels.missing }} about this
+            release. The alerts on its volumes, memory or pods cannot fire.
+          runbook: Let Prometheus scrape that source. Some storage drivers report no volume
+            statistics.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantKubernetesMetricsAbsent.md
+          summary: Metrics of Kubernetes about Qdrant are absent
+        expr: |-
+          label_replace(absent(kubelet_volume_stats_available_bytes{namespace="qdrant-test", persistentvolumeclaim=~"qdrant-(storage|snapshots|audit)-q-qdrant-[0-9]+"}), "missing", "the kubelet", "", "")
+          or label_replace(absent(container_memory_working_set_bytes{namespace="qdrant-test", pod=~"q-qdrant-[0-9]+"}), "missing", "cAdvisor", "", "")
+          or label_replace(absent(kube_pod_status_ready{namespace="qdrant-test", pod=~"q-qdrant-[0-9]+"}), "missing", "kube-state-metrics", "", "")
+        for: 30m
+        labels:
+          severity: warning
     - name: qdrant-pods
       rules:
       - alert: QdrantMemoryNearLimit
@@ -1395,6 +1428,19 @@ spec:
         for: 5m
         labels:
           severity: critical
+      - alert: QdrantMetricsAbsent
+        annotations:
+          description: Prometheus scrapes a server, but lacks the series that every server
+            exports. The alerts on that server cannot fire.
+          runbook: Remove the prefix of the metric names, or the relabeling that drops
+            them.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantMetricsAbsent.md
+          summary: Metrics of Qdrant are absent
+        expr: up{namespace="qdrant-test", job="q-qdrant-headless"} == 1 unless on (namespace,
+          job, instance) app_status_recovery_mode{namespace="qdrant-test", job="q-qdrant-headless"}
+        for: 15m
+        labels:
+          severity: warning
       - alert: QdrantRecoveryMode
         annotations:
           description: In recovery mode no shard is loaded. Collections can only be listed
@@ -1683,6 +1729,41 @@ spec:
           max by (namespace, job) (up{namespace="qdrant-test", job="q-shepherd", container="tend"}) == 0
             or absent(up{namespace="qdrant-test", job="q-shepherd", container="tend"})
         for: 10m
+        labels:
+          severity: warning
+      - alert: ShepherdNotLeading
+        annotations:
+          description: Shepherd tend runs, but does not lead. Nothing is drained, repaired
+            or renewed, and most other alerts of shepherd cannot fire.
+          runbook: The log of tend says why it cannot read, create or update its Lease.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNotLeading.md
+          summary: No shepherd tend holds the leader Lease
+        expr: |-
+          max by (namespace, job) (up{namespace="qdrant-test", job="q-shepherd", container="tend"} == 1)
+            unless on (namespace, job) shepherd_leader{namespace="qdrant-test", job="q-shepherd"} == 1
+        for: 5m
+        labels:
+          severity: warning
+      - alert: ShepherdMetricsAbsent
+        annotations:
+          description: Prometheus has no metrics of {{ $labels.missing }}, so the alerts
+            on them cannot fire. This is expected if Qdrant was scaled to 0 on purpose.
+          runbook: Check the targets in Prometheus, metricRelabelings, and the log of
+            tend.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdMetricsAbsent.md
+          summary: Metrics of shepherd are absent
+        expr: |-
+          label_replace(max by (namespace, job) (shepherd_leader{namespace="qdrant-test", job="q-shepherd"} == 1)
+            unless on (namespace, job) shepherd_last_observation_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"}, "missing", "tend", "", "")
+          or label_replace(max by (namespace, job) (shepherd_leader{namespace="qdrant-test", job="q-shepherd"} == 1)
+            unless on (namespace, job) up{namespace="qdrant-test", job="q-shepherd", container="shepherd-watch"} == 1, "missing", "sidecars", "", "")
+          or label_replace(max by (namespace, job) (shepherd_backup_objective_seconds{namespace="qdrant-test", job="q-shepherd"})
+            unless on (namespace, job) shepherd_backup_newest_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"}, "missing", "backups", "", "")
+          or label_replace(max by (namespace, job) (shepherd_volume_snapshot_objective_seconds{namespace="qdrant-test", job="q-shepherd"})
+            unless on (namespace, job) shepherd_volume_snapshot_newest_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"}, "missing", "volume snapshots", "", "")
+          or label_replace(max by (namespace, job) (shepherd_certificate_pending{namespace="qdrant-test", job="q-shepherd"})
+            unless on (namespace, job) shepherd_certificate_expiry_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"}, "missing", "certificates", "", "")
+        for: 30m
         labels:
           severity: warning
       - alert: ShepherdNotObserving
@@ -3304,6 +3385,10 @@ rules:
     resources: [leases]
     resourceNames: ["q-shepherd"]
     verbs: [get, update]
+  # Argo CD does not apply Leases, so tend creates those that are missing. RBAC cannot limit this verb by name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
   # The holder of the stop permit, for `shepherd status`.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -3418,7 +3503,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: d761c0674943fecbcf8fb8f65e997620149819b7eb7746ebe6b025d2e6809746
+        checksum/config: afed116d08b2c050c96421bd4333ad603dca962adff88b199cdd8a5a90dc60b4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
