@@ -64,6 +64,11 @@ win over the on_disk of a client's request, which nearly all clients still send.
 {{- $ipv6 := include "qdrant.listensOnIPv6" . | empty | not -}}
 {{- $keeper := include "qdrant.quotas.keeper" . -}}
 {{- $quotas := eq $keeper "server" | ternary $v.quotas dict -}}
+{{- /* The server exits on a method that is null. */ -}}
+{{- $quantization := dict -}}
+{{- range $method, $settings := $v.collection.quantization -}}
+{{- if kindIs "map" $settings -}}{{- $_ := set $quantization $method $settings -}}{{- end -}}
+{{- end -}}
 {{- $rows := list
   (list "log_level" $v.logging.level)
   (list "logger.format" $v.logging.format)
@@ -129,10 +134,8 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "storage.collection.shard_number" $v.collection.shardNumber)
   (list "storage.collection.shard_number_per_node" $v.collection.shardNumberPerNode)
   (list "storage.collection.vectors.on_disk" (kindIs "invalid" $v.collection.vectorsMemory | ternary nil (eq (toString $v.collection.vectorsMemory) "cold")))
+  (list "storage.collection.quantization" ($quantization | default nil))
 -}}
-{{- range $method, $settings := $v.collection.quantization -}}
-{{- $rows = append $rows (list (printf "storage.collection.quantization.%s" $method) (kindIs "map" $settings | ternary (deepCopy ($settings | default dict)) nil)) -}}
-{{- end -}}
 {{- range $key, $value := $v.strictMode -}}
 {{- $rows = append $rows (list (printf "storage.collection.strict_mode.%s" (snakecase $key)) $value) -}}
 {{- end -}}

@@ -30,8 +30,13 @@ func (c Client) vacate(ctx context.Context, o RestoreOptions, old []kube.Volume)
 		dryRun = []string{metav1.DryRunAll}
 	}
 	for _, v := range old {
-		if err := c.retain(ctx, v.Bound, o.To.StatefulSet, dryRun); err != nil {
-			return fmt.Errorf("retaining PersistentVolume %s, before any claim is deleted: %w", v.Bound, err)
+		// Also of a claim that is not Bound at the moment.
+		claim, err := claims.Get(ctx, v.Claim, metav1.GetOptions{})
+		if err == nil {
+			err = c.retain(ctx, claim.Spec.VolumeName, o.To.StatefulSet, dryRun)
+		}
+		if err != nil {
+			return fmt.Errorf("retaining the PersistentVolume of claim %s, before any claim is deleted: %w", v.Claim, err)
 		}
 	}
 	return each(ctx, len(old), 5*time.Minute, func(ctx context.Context, i int) error {
