@@ -54,7 +54,7 @@ linters:
           list-mode: lax
           files:
             - "**/client/**"
-            - "**/tools/bench/**"
+            - "**/internal/bench/**"
             - "**/internal/wordvectors/**"
             - "!**/tests/**"
             - "!$test"

@@ -164,7 +164,7 @@ test: $(if $(named),test-all,test-short) ## Run the unit and render tests, witho
 
 # Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
 # or kubectl. slowtest.Skip marks single tests in the others.
-SLOW := ./tests/gate ./tests/publish ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
+SLOW := ./tests/gate ./tests/publish ./internal/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
   ./internal/local/helm ./internal/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))

@@ -138,7 +138,7 @@ func TestOnlyLargeLoadsMayDownload(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	may := map[string]string{
-		"tools/bench/words.go":     "the benchmark",
+		"internal/bench/words.go":  "the benchmark",
 		"tests/proxy/cost_test.go": "a benchmark, which `make test` does not run",
 		"tests/e2e":                "20,000 vectors and more",
 		"tools/gen/main.go":        "it makes the file of frequent words",

@@ -1,3 +1,4 @@
+// Command bench runs the benchmark of package internal/bench.
 package main
 
 import (
@@ -5,11 +6,12 @@ import (
 	"os"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	bench "github.com/qdrant-shepherd/shepherd/tools/bench"
 )
 
 func main() {
 	ctx, stop := commandline.UntilSignal(context.Background())
-	code := commandline.Run(ctx, Command(), os.Args[1:], commandline.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
+	code := commandline.Run(ctx, bench.Command(), os.Args[1:], commandline.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
 	stop()
 	os.Exit(code)
 }

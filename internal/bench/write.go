@@ -1,0 +1,88 @@
+package bench
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// Write writes report.json, report.md and the plots into a directory, and returns the files.
+func (r *Report) Write(directory string) (files []string, err error) {
+	if err := os.MkdirAll(directory, 0o755); err != nil {
+		return nil, fmt.Errorf("writing the report: %w", err)
+	}
+	w := &writer{directory: directory}
+	content, err := json.MarshalIndent(r, "", "  ")
+	w.write("report.json", append(content, '\n'), err)
+	plots := r.plots()
+	w.write("report.md", []byte(r.markdown(plots, "")), nil)
+	w.draw(plots)
+	return w.files, errors.Join(w.errs...)
+}
+
+// publishedPlots are beside benchmark.md.
+const publishedPlots = "benchmark"
+
+// Publish writes benchmark.md into a directory of documents, and its plots into a directory beside it. It deletes
+// plots of an earlier run that this run does not have.
+func (r *Report) Publish(docs string) (files []string, err error) {
+	beside := filepath.Join(docs, publishedPlots)
+	if err := os.MkdirAll(beside, 0o755); err != nil {
+		return nil, fmt.Errorf("publishing the report: %w", err)
+	}
+	earlier, err := filepath.Glob(filepath.Join(beside, "*.svg"))
+	for _, file := range earlier {
+		err = errors.Join(err, os.Remove(file))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("publishing the report: %w", err)
+	}
+	plots := r.plots()
+	page, pictures := &writer{directory: docs}, &writer{directory: beside}
+	page.write("benchmark.md", []byte(r.markdown(plots, publishedPlots)), nil)
+	pictures.draw(plots)
+	return append(page.files, pictures.files...), errors.Join(append(page.errs, pictures.errs...)...)
+}
+
+// writer writes files into a directory, whatever happens to the others.
+type writer struct {
+	directory string
+	files     []string
+	errs      []error
+}
+
+func (w *writer) write(name string, content []byte, err error) {
+	path := filepath.Join(w.directory, name)
+	if err == nil {
+		err = os.WriteFile(path, content, 0o644) //nolint:gosec // a report is for everybody to read
+	}
+	if err != nil {
+		w.errs = append(w.errs, fmt.Errorf("writing %s: %w", name, err))
+		return
+	}
+	w.files = append(w.files, path)
+}
+
+func (w *writer) draw(plots []plotted) {
+	for _, p := range plots {
+		content, err := p.svg()
+		w.write(p.file, content, err)
+	}
+}
+
+// requireWritable makes a directory, and a file in it for a moment. "" is none.
+func requireWritable(directory string) error {
+	if directory == "" {
+		return nil
+	}
+	if err := os.MkdirAll(directory, 0o755); err != nil {
+		return fmt.Errorf("creating the directory for the report: %w", err)
+	}
+	probe, err := os.CreateTemp(directory, ".probe-*")
+	if err != nil {
+		return fmt.Errorf("creating the directory for the report: %w", err)
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
