@@ -2,7 +2,7 @@
 version: "2"
 run:
   # The slow layers compile under their tags too.
-  build-tags: [e2e, compose, controlplane]
+  build-tags: [e2e, compose, controlplane, record]
 linters:
   default: none
   enable:

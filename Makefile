@@ -140,7 +140,12 @@ publish: preflight-registry package ## Push the shepherd image and the chart to 
 ##@ Release
 
 VERSION ?=
-.PHONY: client-version release-artifacts changelog-section registry-login
+RELEASE ?= HEAD
+.PHONY: record-release client-version release-artifacts changelog-section registry-login
+record-release: ## Record what the commit RELEASE offers, so that `make test` holds later versions to it.
+	tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive "$(RELEASE)" | tar -x -C "$$tree"; \
+	TREE=$$tree RELEASE=$$(git show --no-patch --format=%cs-%h "$(RELEASE)^{commit}") go test -tags record -count=1 -timeout 60m -run '^TestRecord$$' ./tests/compatibility
+
 client-version: ## Make go.mod require the last commit that changed client/, with which `go install` builds shepherd.
 	scripts/client-version.sh
 
@@ -194,7 +199,7 @@ test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pa
 # the random clusters of internal/shepherd/plan ten times as long.
 # internal/local/helm and internal/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
 # although internal/local/up has concurrency.
-WITHOUT_RACE := ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
+WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
   ./internal/shepherd/plan/...
 test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tests that never use the race detector: of the chart, the documents and shepherd's plans (RUN=pattern).

@@ -12,7 +12,7 @@ services:
     # Run Qdrant as process 1, so that it shuts down cleanly. The default command of the image, entrypoint.sh, runs
     # Qdrant as a child process and exits on SIGTERM, which kills Qdrant. Do not set `init: true`, for the same reason.
     # Qdrant takes an empty key for none, and would accept every request. So the command removes the keys that are not
-    # set, and refuses an empty one.
+    # set, and warns of an empty one.
     # Each segment opens dozens of files, so the command raises their limit to the most that Docker allows. A fixed number
     # under `ulimits` would keep the container from starting where Docker allows fewer.
     command:
@@ -23,7 +23,7 @@ services:
         do [[ $${!key} =~ [^[:space:]](.*[^[:space:]])? ]] && export "$$key=$${BASH_REMATCH[0]}"; done;
         case "$$QDRANT__SERVICE__API_KEY" in
         'not set') unset QDRANT__SERVICE__API_KEY ;;
-        '') echo 'not starting: QDRANT_API_KEY is empty. Remove the variable for a server without a key' >&2; exit 1 ;;
+        '') echo 'warning: QDRANT_API_KEY is empty, so the server accepts every request' >&2; unset QDRANT__SERVICE__API_KEY ;;
         esac;
         [ -n "$$QDRANT__SERVICE__ALT_API_KEY" ] || unset QDRANT__SERVICE__ALT_API_KEY;
         [ -n "$$QDRANT__SERVICE__READ_ONLY_API_KEY" ] || unset QDRANT__SERVICE__READ_ONLY_API_KEY;

@@ -135,7 +135,9 @@ collection:
   vectorsMemory: null
   # -- Where the payload is while the server runs: `cold` or `cached`, as for `vectorsMemory`.
   # @enum: cold, cached
-  payloadMemory: cold
+  # @type: string|null
+  # @default: cold
+  payloadMemory: null
   # -- Quantization of new collections, in Qdrant's configuration syntax: `{scalar: {type: int8, quantile: 0.99,
   # always_ram: true}}`. Both supported versions understand `always_ram: true`. The newer `memory: pinned` means the
   # same, and 1.18 ignores it.
@@ -285,7 +287,7 @@ shepherd:
     # @enum: debug, info, warn, error
     logLevel: null
     # -- Time between two observations while nothing is in progress.
-    # @type: duration
+    # @type: anyDuration
     interval: 3s
     # -- Number of consecutive observations that must agree before shepherd changes anything.
     # @min: 1
@@ -309,17 +311,17 @@ rollout:
   # that the pod only waits for the stop permit, so that pods still stop one at a time, and logs what it gives up.
   # A pod that is being scaled away can wait for its drain longer, until one minute before terminationGracePeriodSeconds
   # ends.
-  # @type: duration
+  # @type: anyDuration
   maxWait: 30m
   # -- Time after which another pod can take the stop permit from a pod that stopped and has not come back. Until
   # maxWait, the shards of the next pod must still have Active replicas elsewhere.
-  # @type: duration
+  # @type: anyDuration
   permitFor: 5m
   # -- Time without a response from the API server after which a stopping pod relies on what its peers report. Pods then
   # stop one after another.
   # If the API server refuses the requests, for example because the release was deleted with its roles, the pod stops
   # after twice this time.
-  # @type: duration
+  # @type: anyDuration
   apiWait: 15s
 
 # -- How shepherd spreads shards over peers. Needs shepherd.
@@ -425,7 +427,9 @@ hnsw:
   # always keeps it in memory, even if memory is short. It needs Qdrant 1.19; 1.18 treats it as `cached`. A request that
   # creates a collection can override `pinned` only with `memory`, not with the older `on_disk`.
   # @enum: cold, cached, pinned
-  memory: cached
+  # @type: string|null
+  # @default: cached
+  memory: null
 
 # -- Background optimization of segments.
 optimizers:
@@ -1192,7 +1196,9 @@ tls:
   # -- strict: every port accepts only TLS. none: no port does. permissive is reserved for a later version. The mode
   # cannot change while a cluster runs.
   # @enum: none, strict, permissive
-  mode: none
+  # @type: string|null
+  # @default: none
+  mode: null
   # -- Where the certificate comes from. shepherd: from an authority of its own, which shepherd creates and renews.
   # certManager: from a Certificate that the chart creates for cert-manager. secret: from `existingSecret`. A change from
   # or to shepherd needs a stop of all pods.
@@ -1254,10 +1260,12 @@ networkPolicy:
   # -- Who can connect to ports 6333 and 6334, as `from` entries of a NetworkPolicy. The default is every pod in the
   # namespace. For clients outside the cluster, add `- ipBlock: {cidr: …}`.
   # @type: []object
+  # @required: null reads as nobody, and would mean the default
   clients:
     - podSelector: {}
   # -- Who can connect to the metrics port, as `from` entries of a NetworkPolicy.
   # @type: []object
+  # @required: as clients
   metrics:
     - namespaceSelector:
         matchLabels:
@@ -1353,9 +1361,9 @@ autoscaling:
   # @type: integer|null
   # @min: 1
   targetCPUUtilizationPercentage: 70
-  # -- Target memory utilization of the server container, in percent of its request. null: ignore memory. Files in use
-  # count as memory: any busy server uses all of its limit, and more pods do not change that. So a target makes the
-  # cluster grow to its maximum, unless the data fits into memory with room to spare.
+  # -- Target memory utilization of the server container, in percent of its request. null: ignore memory, or 80 if CPU is
+  # ignored. Files in use count as memory: any busy server uses all of its limit, and more pods do not change that.
+  # So a target makes the cluster grow to its maximum, unless the data fits into memory with room to spare.
   # @type: integer|null
   # @min: 1
   targetMemoryUtilizationPercentage: null
@@ -1435,18 +1443,25 @@ helmTest:
 ##@ Disruptions, probes and life cycle
 
 # -- A PodDisruptionBudget. It limits how many pods a node drain can evict at the same time.
+# @former: /pdb
 podDisruptionBudget:
   # -- Create the PodDisruptionBudget.
-  enabled: true
+  # @type: boolean|null
+  # @default: true
+  enabled: null
   # -- Maximum number of unavailable pods. The chart refuses a value above 1 that exceeds a minority of the peers,
   # (replicas - 1) / 2, or that could remove all copies of a shard. 0 blocks node drains.
   # @min: 0
-  maxUnavailable: 1
+  # @type: integer|null
+  # @default: 1
+  maxUnavailable: null
   # -- When a pod that is not ready can be evicted. IfHealthyBudget: only while enough other pods are ready, so a peer
   # is not evicted during an outage, but a single broken pod can block the drain of its node. AlwaysAllow: at any time,
   # so drains never hang, but a peer can be evicted in the middle of its recovery.
   # @enum: IfHealthyBudget, AlwaysAllow
-  unhealthyPodEvictionPolicy: IfHealthyBudget
+  # @type: string|null
+  # @default: IfHealthyBudget
+  unhealthyPodEvictionPolicy: null
 
 # -- Probes of the server container.
 probes:
@@ -1492,7 +1507,7 @@ probes:
 # of rollout.maxWait, rollout.permitFor for each pod (replicas, or autoscaling.maxReplicas), preStopSeconds and 60.
 # Nodes that are reclaimed or under memory pressure, and some node autoscalers, allow less.
 # @type: integer|null
-# @default: 5400 with shepherd, 120 without
+# @default: 5400 with shepherd (doubled until it holds that sum), 120 without
 # @min: 1
 terminationGracePeriodSeconds: null
 
@@ -1534,10 +1549,10 @@ metrics:
     # @type: labels
     labels: {}
     # -- Scrape interval.
-    # @type: duration
+    # @type: anyDuration
     interval: 30s
     # -- Scrape timeout.
-    # @type: duration
+    # @type: anyDuration
     scrapeTimeout: 10s
     # -- Export request metrics for each collection instead of for all collections together.
     perCollection: false

@@ -22,16 +22,21 @@ func referenceCommand() *cobra.Command {
 func reference(to io.Writer, root *cobra.Command) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "# `%s`\n\n%s.\n", root.Name(), root.Short)
-	for _, command := range root.Commands() {
+	writeCommands(&text, root)
+	_, err := io.WriteString(to, text.String())
+	return err
+}
+
+func writeCommands(text *strings.Builder, parent *cobra.Command) {
+	for _, command := range parent.Commands() {
 		if command.Hidden || command.Name() == "help" {
 			continue
 		}
-		fmt.Fprintf(&text, "\n## `%s`\n\n%s\n\n", command.CommandPath(), fenced(cmp.Or(command.Long, command.Short+".")))
-		fmt.Fprintf(&text, "```text\n%s\n```\n", command.UseLine())
-		writeFlags(&text, command.Flags())
+		fmt.Fprintf(text, "\n## `%s`\n\n%s\n\n", command.CommandPath(), fenced(cmp.Or(command.Long, command.Short+".")))
+		fmt.Fprintf(text, "```text\n%s\n```\n", command.UseLine())
+		writeFlags(text, command.Flags())
+		writeCommands(text, command)
 	}
-	_, err := io.WriteString(to, text.String())
-	return err
 }
 
 // fenced returns the text with its indented paragraphs, which are examples, as code blocks.

@@ -83,6 +83,10 @@ func (b *Changes[T]) Replace(documents ...T) *Changes[T] {
 }
 
 func (b *Changes[T]) upsert(mode qdrant.UpdateMode, documents []T) *Changes[T] {
+	if err := b.collection.db.supports(mode); err != nil {
+		b.changes = append(b.changes, func(context.Context) ([]*qdrant.PointsUpdateOperation, error) { return nil, err })
+		return b
+	}
 	return b.write(documents, b.collection.appendDocument, func(batch *codec.Batch) []*qdrant.PointsUpdateOperation {
 		return b.collection.upserts(batch, Filter{}, mode)
 	})

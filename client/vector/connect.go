@@ -110,25 +110,26 @@ type Config struct {
 // DB is a pool of connections to the peers of a cluster. It is safe for concurrent use. Create one and keep it for
 // the lifetime of the program.
 type DB struct {
-	client      *qdrant.Client
-	connections []*grpc.ClientConn      // the client's
-	config      Config                  // with its defaults filled in
-	consistency *qdrant.ReadConsistency // of Config, for requests; nil leaves it to the server
-	ordering    *qdrant.WriteOrdering
-	resolver    *resolve.Builder
-	tracer      trace.Tracer // nil without TracerProvider
-	closing     sync.Once
-	closed      chan struct{}
+	client          *qdrant.Client
+	connections     []*grpc.ClientConn      // the client's
+	config          Config                  // with its defaults filled in
+	consistency     *qdrant.ReadConsistency // of Config, for requests; nil leaves it to the server
+	ordering        *qdrant.WriteOrdering
+	resolver        *resolve.Builder
+	tracer          trace.Tracer // nil without TracerProvider
+	lacksUpdateMode bool
+	closing         sync.Once
+	closed          chan struct{}
 }
 
-// oldest is the first version whose API this package speaks: 1.17 brought the update mode, without which Insert and
-// Replace would write all documents.
-var oldest = version{1, 17}
+// oldest is the first version whose API this package speaks. Servers before withUpdateMode ignore the update mode, so Insert and
+// Replace would overwrite and create documents.
+var oldest, withUpdateMode = version{1, 16}, version{1, 17}
 
 // restPort is the usual port of the REST API.
 const restPort = 6333
 
-// Connect opens connections to all peers behind c.Target and asks one of them for its version, which must be 1.17 or
+// Connect opens connections to all peers behind c.Target and asks one of them for its version, which must be 1.16 or
 // later. If it fails, it leaves no goroutine and no connection behind. ctx applies to Connect only.
 func Connect(ctx context.Context, c Config) (*DB, error) { return connect(ctx, c, nil) }
 
@@ -161,6 +162,15 @@ func (db *DB) greet(ctx context.Context, act string) error {
 	}
 	if found.before(oldest) {
 		return fmt.Errorf("%s: the server has version %s, but this package needs %s or later", act, reply.GetVersion(), oldest)
+	}
+	db.lacksUpdateMode = found.before(withUpdateMode)
+	return nil
+}
+
+// supports returns an error if the server would ignore an update mode.
+func (db *DB) supports(mode qdrant.UpdateMode) error {
+	if db.lacksUpdateMode && mode != qdrant.UpdateMode_Upsert {
+		return fmt.Errorf("%w: Insert and Replace need Qdrant %s or later; use Upsert, or upgrade the server and connect again", ErrInvalid, withUpdateMode)
 	}
 	return nil
 }

@@ -50,7 +50,8 @@ func (c *Collection[T]) ReplaceIf(ctx context.Context, filter Filter, documents 
 }
 
 func (c *Collection[T]) upsert(ctx context.Context, documents []T, condition Filter, mode qdrant.UpdateMode) error {
-	if _, err := c.filter(condition); err != nil {
+	_, err := c.filter(condition)
+	if err = errors.Join(err, c.db.supports(mode)); err != nil {
 		return fmt.Errorf("writing to collection %s: %w", c.name, err)
 	}
 	batches, err := c.encode(ctx, documents, c.appendDocument)

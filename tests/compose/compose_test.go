@@ -225,12 +225,12 @@ func TestVariables(t *testing.T) {
 		stack.ready(t)
 		assert.Contains(t, stack.must(t, "logs", "qdrant"), "cannot apply QDRANT_NOFILE=4000000000: using "+stack.openFiles(t)[0])
 	})
-	t.Run("an empty key is refused", func(t *testing.T) {
+	t.Run("an empty key is none, with a warning", func(t *testing.T) {
 		stack.env["QDRANT_API_KEY"] = ""
 		stack.must(t, "up", "--detach")
-		eventually(t, "the server says that it does not start", func(ctx context.Context) error {
+		eventually(t, "the server warns", func(ctx context.Context) error {
 			logs, err := stack.compose(ctx, "logs", "--no-log-prefix", "qdrant")
-			if err == nil && !strings.Contains(logs, "not starting: QDRANT_API_KEY is empty") {
+			if err == nil && !strings.Contains(logs, "warning: QDRANT_API_KEY is empty") {
 				err = errors.New("it does not")
 			}
 			return err

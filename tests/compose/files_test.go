@@ -53,8 +53,7 @@ func TestEnvExampleIsComplete(t *testing.T) {
 	assert.Equal(t, used, explained, ".env.example (the second) has to have the variables and defaults of the compose files (the first)")
 }
 
-// A key that is set to nothing would open the server: from 1.19 on it takes it for none.
-func TestAnEmptyKeyStartsNoServer(t *testing.T) {
+func TestKeysThatTheServerGets(t *testing.T) {
 	shell, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("SKIP: the command of compose.yaml needs bash to be run: install it with the system's package manager")
@@ -73,7 +72,8 @@ func TestAnEmptyKeyStartsNoServer(t *testing.T) {
 		{"no key", "not set", "", "started: none none none\n"},
 		{"a key", "k", "", "started: k none none\n"},
 		{"all keys", "k", "o", "started: k o o\n"},
-		{"an empty key", "", "", "not starting: QDRANT_API_KEY is empty. Remove the variable for a server without a key\n"},
+		{"an empty key", "", "", "warning: QDRANT_API_KEY is empty, so the server accepts every request\nstarted: none none none\n"},
+		{"line feeds", "k\n", "o\r\n", "started: k o o\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			// Compose makes $ of $$.
@@ -82,7 +82,7 @@ func TestAnEmptyKeyStartsNoServer(t *testing.T) {
 			run.Env = []string{"QDRANT__SERVICE__API_KEY=" + test.key, "QDRANT__SERVICE__ALT_API_KEY=" + test.other, "QDRANT__SERVICE__READ_ONLY_API_KEY=" + test.other}
 			out, err := run.CombinedOutput()
 			assert.Equal(t, test.want, string(out))
-			assert.Equal(t, strings.HasPrefix(test.want, "started"), err == nil, "%v", err)
+			assert.NoError(t, err)
 		})
 	}
 }

@@ -81,7 +81,7 @@ suites:
       - "q-qdrant-keys: get secrets"
   - name: upgrades
     subject: the chart and the server from one version to the next, and back
-    tests: [TestUpgrades]
+    tests: [TestPreviousRelease, TestUpgrades]
     needs: [qdrant-previous]
     uses: []
   - name: traffic

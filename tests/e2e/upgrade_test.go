@@ -3,12 +3,10 @@
 package e2e
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -46,14 +44,8 @@ auth: {existingSecret: qdrant-keys, enforceInternal: true}
 audit: {enabled: true}
 `
 
-// renamed turns the values of the former chart into those of this one, as its refusals say.
-const renamed = `
-shepherd: {image: {tag: dev}}
-collection: {vectorsOnDisk: null, vectorsMemory: cold}
-strictMode: {maxDiskUsagePercent: null}
-persistence: {scratch: null}
-quotas: {enabled: true, maxDiskUsagePercent: 100}
-`
+// presentShepherd replaces the image of an earlier release.
+const presentShepherd = "shepherd: {image: {tag: dev}}"
 
 // TestUpgrades: Given three peers of the previous Qdrant under the first chart with shepherd, 100,000 vectors and a ledger; When the chart
 // is upgraded, then the server, with a rollback and with a server that exits soon after its start; Then no acknowledged write is lost, and
@@ -66,9 +58,7 @@ func TestUpgrades(t *testing.T) {
 	previous, next := tagOf(images.QdrantPrevious), tagOf(images.QdrantDefault)
 	d := prepare(t, c)
 	d.shepherd = true
-	// E2E_FORMER_SHEPHERD is the tag of an image from the commit of that chart. Old and new sidecars and tends then meet.
-	former := cmp.Or(os.Getenv("E2E_FORMER_SHEPHERD"), "dev")
-	requireImages(t, c, strings.TrimSuffix(images.Shepherd, "dev")+former)
+	_, former := buildRelease(t, c, "5c9997d")
 	step(t, "the first chart with shepherd, and the previous server", func() {
 		d.Install(t, formerChart, release.Values{YAML: []string{formerValues, d.clients(t), image(previous), "shepherd: {image: {tag: " + former + "}}"}})
 		d.WaitReady(t, 3)
@@ -76,21 +66,11 @@ func TestUpgrades(t *testing.T) {
 	})
 	l := d.fillLibrary(t)
 
-	// First, because Helm writes the nulls of an upgrade into the revision before it, which a rollback then restores.
-	step(t, "old values are refused", func() {
-		before := uids(d.Pods(t))
-		err := d.UpgradeE(t, release.Chart, release.Values{Args: []string{"--reuse-values"}})
-		require.ErrorContains(t, err, "--reset-then-reuse-values")
-		err = d.UpgradeE(t, release.Chart, keeping())
-		require.ErrorContains(t, err, "quotas.maxDiskUsagePercent", "the new name of a value")
-		require.Equal(t, before, uids(d.Pods(t)), "what is refused changes nothing")
-	})
-
 	t.Run("the_chart_turned_back_half_way", func(t *testing.T) {
 		s := l.beginScene(t)
 		first := d.Pods(t)[2]
 		expectDenials(d.namespace) // the new tend runs under the old role for a moment
-		d.Upgrade(t, release.Chart, keeping(renamed))
+		d.Upgrade(t, release.Chart, keeping(presentShepherd))
 		_, err := c.WaitPodReplaced(t.Context(), d.namespace, first.Name, first.UID, timeouts.Rollout)
 		require.NoError(t, err)
 		d.Rollback(t, 0)
@@ -100,7 +80,7 @@ func TestUpgrades(t *testing.T) {
 	t.Run("the_chart", func(t *testing.T) {
 		s := l.beginScene(t)
 		claims := d.claims(t)
-		d.Upgrade(t, release.Chart, keeping(renamed))
+		d.Upgrade(t, release.Chart, keeping(presentShepherd))
 		s.awaitWhole(t, 3)
 		s.requireNothingLost(t, 3)
 		now := d.claims(t)
@@ -162,7 +142,7 @@ func TestUpgrades(t *testing.T) {
 
 	t.Run("quotas", func(t *testing.T) {
 		d.awaitQuota(t, 100)
-		d.Upgrade(t, release.Chart, keeping("quotas: {maxDiskUsagePercent: 1}"))
+		d.Upgrade(t, release.Chart, keeping("strictMode: {maxDiskUsagePercent: 1}"))
 		d.awaitQuota(t, 1)
 		db := d.connect(t, d.keys["api-key"])
 		name := "over-the-quota"
@@ -184,7 +164,7 @@ func TestUpgrades(t *testing.T) {
 			}
 		})
 		assert.NoError(t, refused)
-		d.Upgrade(t, release.Chart, keeping("quotas: {maxDiskUsagePercent: 100}"))
+		d.Upgrade(t, release.Chart, keeping("strictMode: {maxDiskUsagePercent: 100}"))
 		d.awaitQuota(t, 100)
 		dropCollection(t, db, name)
 		l.requireWhole(t)

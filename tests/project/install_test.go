@@ -30,7 +30,7 @@ func TestGoInstallFromABareClone(t *testing.T) {
 		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw -trimpath",
 		"GOPROXY=file://" + filepath.ToSlash(goEnv("GOMODCACHE")) + "/cache/download," + goEnv("GOPROXY"),
 	}
-	for _, command := range []string{clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {
+	for _, command := range []string{rootModule + "/cmd/vector", clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {
 		output(t, bin, environment, filepath.Join(goEnv("GOROOT"), "bin", "go"), "install", "-ldflags=-s -w", command+"@latest")
 		assert.NotEmpty(t, output(t, bin, nil, filepath.Join(bin, filepath.Base(command)), "version"))
 	}
@@ -49,7 +49,7 @@ func TestShepherdRequiresThePresentClient(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, output(t, root, nil, "git", "rev-list", "HEAD.."+commit), "go.mod requires a commit of another branch; run: make client-version")
 	diff := []string{"diff", "--name-only", commit, "HEAD", "--", ":!*_test.go"}
-	linked := violations(t, []string{"./cmd/shepherd"}, []string{clientModule})
+	linked := violations(t, []string{"./cmd/...", "./pkg/..."}, []string{clientModule})
 	require.NotEmpty(t, linked)
 	for _, path := range linked {
 		diff = append(diff, ":(glob)"+strings.TrimPrefix(path, rootModule+"/")+"/*.go")

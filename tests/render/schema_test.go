@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"helm.sh/helm/v3/pkg/chartutil"
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
@@ -62,17 +60,6 @@ func TestUnknownKeysAreRefused(t *testing.T) {
 	})
 }
 
-// An upgrade with --reuse-values has the defaults of the older chart, and the message says which flag to use instead.
-func TestDefaultsOfAnOlderChart(t *testing.T) {
-	t.Parallel()
-	older := *chart.Loaded(t)
-	older.Values = maps.Clone(older.Values)
-	delete(older.Values, "quotas")
-	_, err := chartutil.ToRenderValues(&older, map[string]any{}, chartutil.ReleaseOptions{Name: chart.Release, IsUpgrade: true}, chartutil.DefaultCapabilities)
-	assert.ErrorContains(t, err, "missing property 'quotas'")
-	assert.ErrorContains(t, err, "upgrade with --reset-then-reuse-values, not with --reuse-values")
-}
-
 func TestEveryClosedObjectIsClosed(t *testing.T) {
 	slowtest.Skip(t)
 	t.Parallel()
@@ -91,18 +78,23 @@ func TestEveryClosedObjectIsClosed(t *testing.T) {
 }
 
 // Helm takes a key that is null away before it looks at the schema. Where null is no value, that must not pass for 0, false or nothing.
-func TestKeysThatMustNotBeNull(t *testing.T) {
+func TestNullMeansTheDefault(t *testing.T) {
 	slowtest.Skip(t)
 	t.Parallel()
+	defaults, err := chart.Files(t, "")
+	require.NoError(t, err)
 	found := 0
 	for _, key := range declared(t) {
 		if slices.Contains(key.JSONTypes, "null") {
 			continue
 		}
 		found++
-		err := chart.RenderErr(t, valuesAt(t, key.Path, nil))
-		name := key.Path[strings.LastIndex(key.Path, ".")+1:]
-		assert.ErrorContainsf(t, err, "missing property '"+name+"'", "%s: null", key.Path)
+		files, err := chart.Files(t, valuesAt(t, key.Path, nil))
+		if key.Path == "networkPolicy.clients" || key.Path == "networkPolicy.metrics" {
+			assert.ErrorContains(t, err, "missing property")
+		} else if assert.NoError(t, err, key.Path) {
+			assert.Equal(t, defaults, files, key.Path)
+		}
 	}
 	assert.Positive(t, found)
 }
@@ -249,6 +241,9 @@ var changed = map[string]string{
 	"metrics.enabled":                          `metrics: {enabled: false, serviceMonitor: {enabled: false}, prometheusRule: {enabled: false}}`,
 	"metrics.prometheusRule.runbookURL":        `metrics: {prometheusRule: {runbookURL: https://runbooks.example.org/qdrant}}`,
 	"metrics.prefix":                           `metrics: {prefix: q_, prometheusRule: {enabled: false}, dashboard: {enabled: false}}`,
+	"collection.payloadMemory":                       `collection: {payloadMemory: cached}`,
+	"podDisruptionBudget.enabled":                    `podDisruptionBudget: {enabled: false}`,
+	"podDisruptionBudget.unhealthyPodEvictionPolicy": `podDisruptionBudget: {unhealthyPodEvictionPolicy: AlwaysAllow}`,
 	"tls.mode":                                 `tls: {mode: none}`,
 	"tls.issuer":                               `tls: {issuer: secret, existingSecret: qdrant-tls}`,
 	"tls.existingSecret":                       `tls: {issuer: secret, existingSecret: other}`,
@@ -394,7 +389,7 @@ func other(t *testing.T, key schema.Key) string {
 		value = []string{"other"}
 	case key.Type == "size":
 		value = "77Gi"
-	case key.Type == "duration":
+	case key.Type == "duration", key.Type == "anyDuration":
 		value = "7s"
 	case slices.Contains(types, "string"):
 		value = "other"

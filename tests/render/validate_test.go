@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
@@ -44,7 +42,6 @@ var mistakes = map[string]refusal{
 	"least above most":              {values: `{replicas: 5, autoscaling: {enabled: true, minReplicas: 5, maxReplicas: 4}}`, want: []string{"autoscaling.minReplicas: ", "lower minReplicas or raise maxReplicas"}},
 	"a percentage of nothing":       {values: `{autoscaling: {enabled: true}, resources: {requests: {cpu: null}}}`, want: []string{"autoscaling.targetCPUUtilizationPercentage: ", "set resources.requests.cpu, or set this to null"}},
 	"memory of nothing":             {values: `{autoscaling: {enabled: true, targetMemoryUtilizationPercentage: 80}, resources: {requests: {memory: null}}}`, want: []string{"autoscaling.targetMemoryUtilizationPercentage: ", "set resources.requests.memory, or set this to null"}},
-	"nothing to look at":            {values: `autoscaling: {enabled: true, targetCPUUtilizationPercentage: null, targetMemoryUtilizationPercentage: null}`, want: []string{"autoscaling.targetCPUUtilizationPercentage: ", "set it or targetMemoryUtilizationPercentage"}},
 	"a budget beyond the quorum":    {values: `podDisruptionBudget: {maxUnavailable: 2}`, want: []string{"podDisruptionBudget.maxUnavailable: ", "set it to 1 or less"}},
 	"no time to stop":               {values: `{terminationGracePeriodSeconds: 25, preStopSeconds: 10}`, want: []string{"terminationGracePeriodSeconds: ", "set it to 30 or more"}},
 	"nothing to scrape":             {values: `metrics: {enabled: false, serviceMonitor: {enabled: true}}`, want: []string{"metrics.serviceMonitor.enabled: ", "set metrics.enabled=true"}},
@@ -62,11 +59,11 @@ var mistakes = map[string]refusal{
 		want: []string{"shepherd.enabled: ", "set cluster.enabled=true or shepherd.enabled=false"}},
 	"waits beyond the time to stop": {values: `{terminationGracePeriodSeconds: 2769, shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"terminationGracePeriodSeconds: 2769 is less than 2770, the sum of rollout.maxWait (30m), rollout.permitFor (5m) for each of 3 pods, preStopSeconds (10) and one minute", "set terminationGracePeriodSeconds=2770, or lower rollout.maxWait"}},
-	"a wait of hours": {values: `{rollout: {maxWait: 2h}, preStopSeconds: 0, shepherd: {enabled: true, image: {repository: r}}}`,
+	"a wait of hours": {values: `{terminationGracePeriodSeconds: 5400, rollout: {maxWait: 2h}, preStopSeconds: 0, shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"terminationGracePeriodSeconds: 5400 is less than 8160", "set terminationGracePeriodSeconds=8160"}},
-	"a permit for each pod that the autoscaler may ask for": {values: `{autoscaling: {enabled: true, maxReplicas: 12}, shepherd: {enabled: true, image: {repository: r}}}`,
+	"a permit for each pod that the autoscaler may ask for": {values: `{terminationGracePeriodSeconds: 5400, autoscaling: {enabled: true, maxReplicas: 12}, shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"terminationGracePeriodSeconds: 5400 is less than 5470", "for each of 12 pods"}},
-	"a permit for each of many pods": {values: `{replicas: 100, rollout: {permitFor: 90s}, shepherd: {enabled: true, image: {repository: r}}}`,
+	"a permit for each of many pods": {values: `{terminationGracePeriodSeconds: 5400, replicas: 100, rollout: {permitFor: 90s}, shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"terminationGracePeriodSeconds: 5400 is less than 10870", "rollout.permitFor (90s) for each of 100 pods"}},
 	"a guard that knows nothing":       {values: `guard: {enabled: true}`, want: []string{"guard.enabled: ", "set shepherd.enabled=true or guard.enabled=false"}},
 	"claims deleted without the guard": {values: `recovery: {deleteClaims: true}`, want: []string{"recovery.deleteClaims: ", "set guard.enabled=true"}},
@@ -111,8 +108,6 @@ var mistakes = map[string]refusal{
 	"a backend without a CA":       {values: `{tls: {mode: strict, existingSecret: s}, gateway: {backendTLSPolicy: {enabled: true}}}`, want: []string{"gateway.backendTLSPolicy.caConfigMap: "}},
 	"no peer id in config":         {values: `config: {cluster: {peer_id: null}}`, want: []string{"config.cluster.peer_id: ", "remove it"}},
 	"a peer id in the environment": {values: `extraEnv: [{name: QDRANT__CLUSTER__PEER_ID, value: "1"}]`, want: []string{"extraEnv: QDRANT__CLUSTER__PEER_ID ", "remove it"}},
-	"a key of an earlier version": {values: `strictMode: {maxDiskUsagePercent: 90}`,
-		want: []string{"strictMode.maxDiskUsagePercent: this key no longer exists; set quotas.maxDiskUsagePercent and quotas.enabled=true"}},
 	"limits of quotas that nobody manages": {values: `quotas: {maxDiskUsagePercent: 90}`, want: []string{"quotas.maxDiskUsagePercent: ", "set quotas.enabled=true"}},
 	"quotas that 1.18 can't enforce": {values: `{image: {tag: v1.18.3}, quotas: {enabled: true, maxDiskUsagePercent: 90}, strictMode: {enabled: false}}`,
 		want: []string{"quotas.enabled: ", "set strictMode.enabled=true, or null"}},
@@ -201,24 +196,6 @@ func TestServersThatMayFollow(t *testing.T) {
 	}, func(t *testing.T, c struct{ now, values string }) {
 		chart.Render(t, c.values, chart.Live(t, running(c.now)...), chart.Upgrade())
 	})
-}
-
-// A key that is gone is refused with the key to use instead, which is there.
-func TestFormerKeysAreRefused(t *testing.T) {
-	t.Parallel()
-	keys := declared(t)
-	former := 0
-	for _, key := range keys {
-		for _, path := range key.Former {
-			former++
-			err := chart.RenderErr(t, valuesAt(t, path, false))
-			assert.ErrorContains(t, err, "\n  "+path+": this key no longer exists; ")
-			if instead := regexp.MustCompile(regexp.QuoteMeta(path) + `: this key no longer exists; set ([a-zA-Z.]+)`).FindStringSubmatch(err.Error()); instead != nil {
-				assert.True(t, slices.ContainsFunc(keys, func(k schema.Key) bool { return k.Path == instead[1] }), "%s is no key either", instead[1])
-			}
-		}
-	}
-	assert.Positive(t, former)
 }
 
 func TestContradictionsAreRefused(t *testing.T) {

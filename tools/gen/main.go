@@ -20,8 +20,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/gen/examples"
+	"github.com/qdrant-shepherd/shepherd/internal/gen/forward"
 	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
 	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
@@ -52,14 +54,14 @@ func run(args []string, stderr io.Writer) int {
 		}
 		return 0
 	}
-	if err := errors.Join(generate(*chart, *check), copyExamples(*client, *check), writeVersions(*chart, *check), writeReferences(filepath.Join(*docs, "reference"), *check)); err != nil {
+	if err := errors.Join(generate(*chart, *check), copyExamples(*client, *check), writeForwarders(filepath.Join(*chart, "..", ".."), *check), writeVersions(*chart, *check), writeReferences(filepath.Join(*docs, "reference"), *check)); err != nil {
 		_, _ = fmt.Fprintf(stderr, "gen: %v\n", err)
 		return 1
 	}
 	return 0
 }
 
-// generate creates both files before it writes one, so that an error leaves them unchanged.
+// generate creates all files before it writes one, so that an error leaves them unchanged.
 func generate(chart string, check bool) error {
 	valuesPath := filepath.Join(chart, "values.yaml")
 	schemaPath := filepath.Join(chart, "values.schema.json")
@@ -85,7 +87,12 @@ func generate(chart string, check bool) error {
 	if err != nil {
 		return fmt.Errorf("filling in %s: %w", readmePath, err)
 	}
+	defaults, err := values.Defaults()
+	if err != nil {
+		return err
+	}
 	return errors.Join(
+		update(filepath.Join(chart, "defaults.json"), defaults, check),
 		update(schemaPath, newSchema, check),
 		update(readmePath, newReadme, check),
 	)
@@ -107,6 +114,21 @@ func copyExamples(dir string, check bool) error {
 		return fmt.Errorf("filling %s into %s: %w", sourcePath, readmePath, err)
 	}
 	return update(readmePath, filled, check)
+}
+
+// writeForwarders writes the generated part of each package in pkg/.
+func writeForwarders(root string, check bool) error {
+	lists, err := filepath.Glob(filepath.Join(root, "pkg", "*", "forwarded.txt"))
+	for _, list := range lists {
+		names, unread := os.ReadFile(list)
+		name := filepath.Base(filepath.Dir(list))
+		source, failed := forward.Source(filepath.Join(root, "client", name), "github.com/qdrant-shepherd/shepherd/client/"+name, strings.Fields(string(names)))
+		if failed = errors.Join(unread, failed); failed != nil {
+			return fmt.Errorf("generating pkg/%s: %w", name, failed)
+		}
+		err = errors.Join(err, update(strings.TrimSuffix(list, ".txt")+".go", source, check))
+	}
+	return err
 }
 
 // writeReferences writes the reference that each command prints.

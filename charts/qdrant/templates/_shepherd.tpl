@@ -11,22 +11,46 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{/*
 The grace period of the pods, in seconds. With shepherd it holds the default rollout.maxWait and permits for the ten pods
-of the default autoscaling.maxReplicas. It does not follow the number of pods, because a change would restart them all.
+of the default autoscaling.maxReplicas. For more it doubles: each change restarts all pods.
 */}}
 {{- define "qdrant.gracePeriod" -}}
 {{- if kindIs "invalid" .Values.terminationGracePeriodSeconds }}
-{{- .Values.shepherd.enabled | ternary 5400 120 }}
+{{- $grace := .Values.shepherd.enabled | ternary 5400 120 }}
+{{- $longest := include "qdrant.longestStop" . | int }}
+{{- range .Values.shepherd.enabled | ternary 18 0 | until }}
+{{- if lt $grace $longest }}{{ $grace = mul $grace 2 }}{{ end }}
+{{- end }}
+{{- $grace }}
 {{- else }}
 {{- int .Values.terminationGracePeriodSeconds }}
 {{- end }}
 {{- end }}
 
-{{/*
-A duration such as 90s, 15m, 1h or 7d, in seconds. The schema allows only this form, for every duration of the chart.
-Usage: {{ include "qdrant.seconds" .Values.rollout.maxWait }}
-*/}}
+{{/* The seconds that a stop may take. Pods that are deleted together wait together, and then stop one by one, each with the permit. */}}
+{{- define "qdrant.longestStop" -}}
+{{- $most := .Values.autoscaling.enabled | ternary .Values.autoscaling.maxReplicas (include "qdrant.peers" .) | int -}}
+{{- add (include "qdrant.seconds" .Values.rollout.maxWait) (include "qdrant.seconds" .Values.rollout.permitFor | mul $most) (int .Values.preStopSeconds) 60 -}}
+{{- end }}
+
+{{/* A duration such as 500ms, 1m30s or 7d, in milliseconds, rounded up. */}}
+{{- define "qdrant.milliseconds" -}}
+{{- $units := dict "ns" 1e-6 "us" 1e-3 "ms" 1 "s" 1e3 "m" 6e4 "h" 36e5 "d" 864e5 "w" 6048e5 "y" 31536e6 -}}
+{{- $sum := 0 -}}
+{{- range regexFindAll "[0-9.]+[a-z]+" . -1 -}}
+{{- $sum = addf $sum (regexFind "[a-z]+" . | get $units | mulf (regexFind "[0-9.]+" .)) -}}
+{{- end -}}
+{{- ceil $sum | int64 -}}
+{{- end }}
+
+{{/* A duration in seconds, rounded up. Usage: {{ include "qdrant.seconds" .Values.rollout.maxWait }} */}}
 {{- define "qdrant.seconds" -}}
-{{- mul (regexFind "^[0-9]+" . | int64) (get (dict "s" 1 "m" 60 "h" 3600 "d" 86400) (regexFind "[smhd]$" .)) }}
+{{- div (include "qdrant.milliseconds" . | add 999) 1000 -}}
+{{- end }}
+
+{{/* A duration as Go reads it. */}}
+{{- define "qdrant.duration" -}}
+{{- $ms := include "qdrant.milliseconds" . -}}
+{{- if mod $ms 1000 }}{{ $ms }}ms{{ else }}{{ div $ms 1000 }}s{{ end -}}
 {{- end }}
 
 {{/*
@@ -120,9 +144,9 @@ StatefulSet is refused.
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
     - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
     - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
-    - {name: SHEPHERD_API_WAIT, value: {{ include "qdrant.seconds" .Values.rollout.apiWait }}s}
-    - {name: SHEPHERD_MAX_WAIT, value: {{ include "qdrant.seconds" .Values.rollout.maxWait }}s}
-    - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.seconds" .Values.rollout.permitFor }}s}
+    - {name: SHEPHERD_API_WAIT, value: {{ include "qdrant.duration" .Values.rollout.apiWait }}}
+    - {name: SHEPHERD_MAX_WAIT, value: {{ include "qdrant.duration" .Values.rollout.maxWait }}}
+    - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.duration" .Values.rollout.permitFor }}}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}
     {{- if include "qdrant.fences" . }}

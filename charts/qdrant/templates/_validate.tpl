@@ -5,7 +5,7 @@ changes nothing if a rule fails.
 */}}
 {{- define "qdrant.validate" -}}
 {{- $v := .Values -}}
-{{- $wrong := list -}}
+{{- $wrong := .Conflicts -}}
 {{- $peers := include "qdrant.peers" . | int -}}
 {{- $peersKey := $v.autoscaling.enabled | ternary "autoscaling.minReplicas" "replicas" -}}
 {{- $fullname := include "qdrant.fullname" . -}}
@@ -29,24 +29,6 @@ changes nothing if a rule fails.
 {{- $has := eq . "true" -}}
 {{- if ne $has $v.persistence.audit.enabled -}}
 {{- $wrong = append $wrong (printf "persistence.audit.enabled: the StatefulSet was created %s a claim for the audit log, and Kubernetes does not allow to change that; set persistence.audit.enabled=%s, or delete the StatefulSet without its pods first: kubectl -n %s delete statefulset %s --cascade=orphan" (ternary "with" "without" $has) . $.Release.Namespace $fullname) -}}
-{{- end -}}
-{{- end -}}
-{{- /* Keys of earlier versions. The schema accepts them for the sake of this message. */ -}}
-{{- $former := dict
-  "autoscaling.scaleUp" "set autoscaling.behavior, which has the fields of a HorizontalPodAutoscaler"
-  "autoscaling.scaleDown" "set autoscaling.behavior, which has the fields of a HorizontalPodAutoscaler"
-  "collection.vectorsOnDisk" "set collection.vectorsMemory=cold for true, or cached for false"
-  "collection.payloadOnDisk" "set collection.payloadMemory=cold for true, or cached for false"
-  "hnsw.onDisk" "set hnsw.memory=cold for true, or cached for false"
-  "strictMode.maxResidentMemoryPercent" "set quotas.maxResidentMemoryPercent and quotas.enabled=true"
-  "strictMode.maxDiskUsagePercent" "set quotas.maxDiskUsagePercent and quotas.enabled=true"
-  "tls.enabled" "set tls.mode=strict for true, or none for false"
-  "persistence.scratch" "remove it, because the server builds and unpacks snapshots on the data volume"
--}}
-{{- range $path, $fix := $former -}}
-{{- $key := splitList "." $path -}}
-{{- if not (kindIs "invalid" (index $v (first $key) (last $key))) -}}
-{{- $wrong = append $wrong (printf "%s: this key no longer exists; %s, and set this key to null if the release still has it" $path $fix) -}}
 {{- end -}}
 {{- end -}}
 
@@ -90,7 +72,7 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "collection.shardNumber: conflicts with collection.shardNumberPerNode; set one of them to null" -}}
 {{- end -}}
 {{- if kindIs "invalid" $v.strictMode.enabled -}}
-{{- range $key, $value := omit $v.strictMode "maxResidentMemoryPercent" "maxDiskUsagePercent" -}}
+{{- range $key, $value := $v.strictMode -}}
 {{- if not (kindIs "invalid" $value) -}}
 {{- $wrong = append $wrong (printf "strictMode.%s: has no effect while strict mode is off; set strictMode.enabled=true (or false, to confirm that it is off)" $key) -}}
 {{- end -}}
@@ -395,9 +377,6 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong (printf "autoscaling.target%sUtilizationPercentage: requires a resource request; set resources.requests.%s, or set this to null" (index . 0) (index . 1)) -}}
 {{- end -}}
 {{- end -}}
-{{- if and (kindIs "invalid" .targetCPUUtilizationPercentage) (kindIs "invalid" .targetMemoryUtilizationPercentage) -}}
-{{- $wrong = append $wrong "autoscaling.targetCPUUtilizationPercentage: an autoscaler needs at least one target; set it or targetMemoryUtilizationPercentage" -}}
-{{- end -}}
 {{- end -}}
 {{- end -}}
 
@@ -435,11 +414,8 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "extraEnv: shepherd needs the API key, but cannot read it from QDRANT__SERVICE__API_KEY; set auth.existingSecret instead" -}}
 {{- end -}}
 {{- end -}}
-{{- /* Pods that are deleted together wait together. After maxWait they still stop one by one, each with the permit. */ -}}
-{{- $wait := include "qdrant.seconds" $v.rollout.maxWait | int -}}
-{{- $permit := include "qdrant.seconds" $v.rollout.permitFor | int -}}
 {{- $most := $v.autoscaling.enabled | ternary (int $v.autoscaling.maxReplicas) $peers | int -}}
-{{- $sum := add $wait (mul $most $permit) (int $v.preStopSeconds) 60 | int -}}
+{{- $sum := include "qdrant.longestStop" . | int -}}
 {{- if gt $sum $grace -}}
 {{- $wrong = append $wrong (printf "terminationGracePeriodSeconds: %d is less than %d, the sum of rollout.maxWait (%s), rollout.permitFor (%s) for each of %d pods, preStopSeconds (%d) and one minute to shut down; set terminationGracePeriodSeconds=%d, or lower rollout.maxWait or rollout.permitFor" $grace $sum $v.rollout.maxWait $v.rollout.permitFor $most (int $v.preStopSeconds) $sum) -}}
 {{- end -}}
@@ -464,7 +440,7 @@ changes nothing if a rule fails.
 {{- $wrong = append $wrong "metrics.podMonitor.enabled: with a ServiceMonitor too, Prometheus would count everything twice; set metrics.serviceMonitor.enabled=false" -}}
 {{- end -}}
 {{- with $v.metrics.serviceMonitor -}}
-{{- if gt (include "qdrant.seconds" .scrapeTimeout | int64) (include "qdrant.seconds" .interval | int64) -}}
+{{- if gt (include "qdrant.seconds" .scrapeTimeout | int64) (include "qdrant.seconds" .interval | int64 | default 86400) -}}
 {{- $wrong = append $wrong (printf "metrics.serviceMonitor.scrapeTimeout: %s is longer than the interval, %s, and Prometheus would refuse the target; lower it" .scrapeTimeout .interval) -}}
 {{- end -}}
 {{- end -}}

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.gateway.backendTLSPolicy }}
 {{- if and .enabled (include "qdrant.entrance.tls" $) }}
 apiVersion: gateway.networking.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 # The last backup, restore and prune write their progress and their result here, and tend exports them as metrics.
 apiVersion: v1

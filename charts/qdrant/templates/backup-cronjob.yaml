@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- range include "qdrant.backup.jobs" . | fromJsonArray }}
 {{- $verify := eq .command "verify" }}
 {{- $restore := eq .command "restore" }}

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 # Admits one backup, restore or prune at a time.
 apiVersion: coordination.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.networkPolicy.enabled }}
 {{- range include "qdrant.backup.jobs" . | fromJsonArray }}
 ---

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 # Permissions of the Jobs in this namespace: their lock, their reports, and Events about the StatefulSet.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

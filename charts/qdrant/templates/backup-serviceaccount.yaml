@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- range include "qdrant.backup.jobs" . | fromJsonArray }}
 ---
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and (eq .Values.tls.mode "strict") (eq .Values.tls.issuer "certManager") }}
 {{- $settings := .Values.tls.certManager }}
 apiVersion: cert-manager.io/v1

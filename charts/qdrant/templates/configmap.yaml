@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

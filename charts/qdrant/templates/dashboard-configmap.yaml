@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.metrics.dashboard }}
 {{- if .enabled }}
 apiVersion: v1

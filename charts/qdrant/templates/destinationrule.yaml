@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if eq (toString .Values.mesh.provider) "istio" }}
 {{- $services := list (include "qdrant.fullname" .) }}
 {{- if and .Values.proxy.enabled .Values.service.sessionAffinity.enabled }}

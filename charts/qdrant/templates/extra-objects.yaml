@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- range .Values.extraObjects }}
 ---
 {{ tpl (kindIs "string" . | ternary . (toYaml .)) $ }}

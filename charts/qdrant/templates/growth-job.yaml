@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.growth.needed" . }}
 {{- $templates := list }}
 {{- range include "qdrant.volumes" . | fromJsonArray }}

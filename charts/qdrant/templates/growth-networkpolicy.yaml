@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and (include "qdrant.growth.needed" .) .Values.networkPolicy.enabled }}
 # The jobs only call the API server. In a namespace that denies everything else by default, they need this policy.
 apiVersion: networking.k8s.io/v1

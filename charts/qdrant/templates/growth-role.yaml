@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.growth.needed" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.growth.needed" . }}
 apiVersion: v1
 kind: ServiceAccount

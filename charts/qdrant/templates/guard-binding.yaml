@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.guard.enabled }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

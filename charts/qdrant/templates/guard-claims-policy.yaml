@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.recovery.deleteClaims }}
 {{- $tend := include "qdrant.shepherd.name" . }}
 # Lets shepherd delete a claim only while the ConfigMap lists its UID. tend lists the claims of one pod, and only while its

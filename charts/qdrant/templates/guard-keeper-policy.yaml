@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.guard.enabled }}
 # This policy refuses nothing. When the last bound policy with a ConfigMap as parameter is deleted, the API server stops
 # watching ConfigMaps for good and evaluates later policies with stale parameters (observed with Kubernetes 1.36).

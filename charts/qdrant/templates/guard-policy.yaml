@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.guard.enabled }}
 {{- $state := include "qdrant.shepherd.name" . }}
 # Refuses to scale down below the number of pods that hold all copies. Above it, the pods that leave must be drained, or

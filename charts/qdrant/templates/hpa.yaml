@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.autoscaling }}
 {{- if .enabled }}
 apiVersion: autoscaling/v2

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- range $port := list "http" "grpc" }}
 {{- $grpc := eq $port "grpc" }}
 {{- with $grpc | ternary $.Values.ingress.grpc $.Values.ingress }}

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.keys.needed" . }}
 # Creates the Secrets with the API keys and the certificates before the first installation. It does not change those that
 # exist.

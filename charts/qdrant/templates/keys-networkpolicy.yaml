@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and (include "qdrant.keys.needed" .) .Values.networkPolicy.enabled }}
 # The job only calls the API server. In a namespace that denies everything else by default, it needs this policy.
 apiVersion: networking.k8s.io/v1

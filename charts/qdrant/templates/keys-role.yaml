@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.keys.needed" . }}
 # The job can check whether its Secrets exist, and create them. It cannot change any Secret. RBAC cannot limit `create` to
 # a name.

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if include "qdrant.keys.needed" . }}
 apiVersion: v1
 kind: ServiceAccount

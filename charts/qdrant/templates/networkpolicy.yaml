@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
 apiVersion: networking.k8s.io/v1

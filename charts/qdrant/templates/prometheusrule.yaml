@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.metrics.prometheusRule }}
 {{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.proxy.enabled }}
 apiVersion: apps/v1
 kind: Deployment

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and .Values.proxy.enabled .Values.podDisruptionBudget.enabled (gt (int .Values.proxy.replicas) 1) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

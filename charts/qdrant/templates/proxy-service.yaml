@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.proxy.enabled }}
 # For clients of the proxy in the cluster, and for an Ingress and routes.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.proxy.enabled }}
 apiVersion: v1
 kind: Service

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 {{- $name := printf "%s-restore" (include "qdrant.backup.namePrefix" .) }}
 # A restore reads the free space that the sidecars write on the claims.

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.backup.enabled }}
 {{- $name := printf "%s-restore" (include "qdrant.backup.namePrefix" .) }}
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 # The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
 apiVersion: v1
 kind: Service

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 # Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
 apiVersion: v1
 kind: Service

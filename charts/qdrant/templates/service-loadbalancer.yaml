@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.loadBalancer.enabled }}
 # For clients outside the cluster. It requires an API key; see _validate.tpl.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # Permissions of `shepherd start` and `shepherd watch`: read the StatefulSet, its pods and claims, annotate the claims,
 # and hold the stop permit. All rules list names, so that they do not apply to other releases.

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.metrics.serviceMonitor }}
 {{- if and .enabled $.Values.shepherd.enabled }}
 # The metrics of shepherd: for each pod from the headless Service, for the whole cluster from the Service of tend, and for

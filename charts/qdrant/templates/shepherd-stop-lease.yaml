@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # The stop permit, which lets one pod stop at a time. The chart creates it, so that pods need no permission to create
 # Leases.

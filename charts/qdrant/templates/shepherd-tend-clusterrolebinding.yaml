@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and .Values.shepherd.enabled (or .Values.rebalance.readNodeZones .Values.recovery.replaceLostNodes) }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
 # set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and

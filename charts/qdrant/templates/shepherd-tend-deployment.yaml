@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # The component that changes the cluster. To see its state, run
 # `kubectl exec deploy/{{ include "qdrant.shepherd.name" . }} -- /shepherd status`.
@@ -35,7 +36,7 @@ spec:
             {{- end }}
             - {name: SHEPHERD_STATE_CONFIGMAP, value: {{ include "qdrant.shepherd.name" . | quote }}}
             {{- with .Values.shepherd.tend }}
-            - {name: SHEPHERD_INTERVAL, value: {{ include "qdrant.seconds" .interval }}s}
+            - {name: SHEPHERD_INTERVAL, value: {{ include "qdrant.duration" .interval }}}
             - {name: SHEPHERD_CONFIRM, value: {{ .confirmations | quote }}}
             - {name: SHEPHERD_DRY_RUN, value: {{ .dryRun | quote }}}
             {{- end }}

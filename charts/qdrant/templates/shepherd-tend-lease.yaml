@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # The leader Lease: only its holder acts.
 apiVersion: coordination.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # Permissions of `shepherd tend`: read and scale the StatefulSet, read its autoscaler, watch pods and claims, annotate
 # claims, delete a pod that cannot recover, and create Events. RBAC cannot limit watches to a useful list of names, so

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and .Values.shepherd.enabled .Values.metrics.enabled }}
 # Serves the metrics of the whole cluster.
 apiVersion: v1

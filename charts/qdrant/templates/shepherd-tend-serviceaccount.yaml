@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 apiVersion: v1
 kind: ServiceAccount

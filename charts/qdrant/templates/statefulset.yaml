@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- include "qdrant.validate" . -}}
 apiVersion: apps/v1
 kind: StatefulSet

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- with .Values.storageClass }}
 {{- if and .create (not (include "qdrant.storageClass.foreign" $)) }}
 apiVersion: storage.k8s.io/v1

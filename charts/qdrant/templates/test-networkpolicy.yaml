@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and .Values.helmTest.enabled .Values.networkPolicy.enabled (or .Values.shepherd.enabled (ne .Values.tls.mode "strict")) }}
 # The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
 apiVersion: networking.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and .Values.helmTest.enabled (or .Values.shepherd.enabled (ne .Values.tls.mode "strict")) }}
 # `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
 # and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if and (eq .Values.tls.mode "strict") .Values.shepherd.enabled }}
 # tend writes the authorities that clients should trust to the entry ca.crt.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.volumeSnapshots.enabled }}
 # The Job writes its progress and its result here, and tend exports them as metrics.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.volumeSnapshots.enabled }}
 apiVersion: batch/v1
 kind: CronJob

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.volumeSnapshots.enabled }}
 # Admits one Job for volume snapshots at a time.
 apiVersion: coordination.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.volumeSnapshots.enabled }}
 # RBAC cannot select by labels, so the Job could delete all VolumeSnapshots of the namespace. tend can only list them.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- include "qdrant.values" . -}}
 {{- if .Values.volumeSnapshots.enabled }}
 apiVersion: v1
 kind: ServiceAccount

@@ -6,10 +6,8 @@ import (
 	"io"
 	"os"
 
-	"golang.org/x/term"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	"github.com/qdrant-shepherd/shepherd/client/internal/command"
+	"github.com/qdrant-shepherd/shepherd/client/vectorcommand"
 )
 
 // version is set by the linker.
@@ -23,13 +21,6 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return command.Run(ctx, version, args, command.Process{
-		Env: env, In: stdin, Out: stdout, Err: stderr,
-		Terminal: isTerminal(stderr), InTerminal: isTerminal(stdin),
-	})
-}
-
-func isTerminal(stream any) bool {
-	file, isFile := stream.(*os.File)
-	return isFile && term.IsTerminal(int(file.Fd()))
+	streams := commandline.Streams{In: stdin, Out: stdout, Err: stderr}
+	return commandline.Run(ctx, vectorcommand.Root(version, env, streams), args, streams)
 }

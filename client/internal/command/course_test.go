@@ -311,7 +311,7 @@ func refusals(d desk, dir string, rows [][]float32) {
 		{[]string{"query", "plain", "--vector", "[1,2]"}, commandline.ExitFailed, "2 dimensions instead of 8"},
 		{[]string{"query", "plain", "--like", "abc"}, commandline.ExitUsage, "--like: "},
 		{[]string{"query", "plain", "--like", "1", "--vector", "[1]"}, commandline.ExitUsage, "cannot be used together"},
-		{[]string{"query", "plain", "--like", "1", "--filter", "lang = en"}, commandline.ExitUsage, "--filter: it is not JSON, such as"},
+		{[]string{"query", "plain", "--like", "1", "--filter", "lang is en"}, commandline.ExitUsage, "--filter: at 6: after lang there must be one of"},
 		{[]string{"query", "plain", "--like", "1", "--limit", "0"}, commandline.ExitUsage, "--limit must be positive"},
 		{[]string{"query", "nothing", "--like", "1"}, commandline.ExitFailed, "opening collection nothing: "},
 		{[]string{"inspect", "nothing"}, commandline.ExitFailed, "inspecting collection nothing: not found"},

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	"github.com/qdrant-shepherd/shepherd/client/internal/atomicfile"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -53,14 +51,6 @@ func (e *export) define(f *commandline.Set) {
 	f.BoolVar(&e.restart, "restart", false, "start over instead of continuing an earlier export")
 }
 
-// exported is the progress of an export, in a file beside that which it writes.
-type exported struct {
-	// Command is what was exported; another export does not continue this one.
-	Command string              `json:"command"`
-	Next    string              `json:"next"`
-	At      vectorfile.Position `json:"at"`
-}
-
 func (e *export) run(ctx context.Context, s *settings, args []string) (err error) {
 	collection, path := args[0], args[1]
 	format, filter, err := e.check(path)
@@ -86,7 +76,10 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	}
 	filter = filter.And(vector.HasVector(name))
 
-	progress := exported{Command: fmt.Sprintf("%s %s %s %s %v %v", s.connection.Target, collection, name, e.filter+" "+e.slice, e.noPayload, e.file)}
+	progress := exported{Version: exportVersion, Subject: exportSubject{
+		Target: s.connection.Target, Collection: collection, Vector: name, Filter: e.filter, Slice: e.slice, Format: format,
+		IDColumn: e.file.IDColumn, VectorColumn: e.file.VectorColumn, Payload: e.file.Payload, NoPayload: e.noPayload, NoIDs: e.noIDs,
+	}}
 	record := path + ".progress"
 	if format != vectorfile.Parquet && !e.restart {
 		if progress, err = progress.resume(record); err != nil {
@@ -240,35 +233,4 @@ func (e *export) write(ctx context.Context, c *vector.Collection[document], filt
 			saved = time.Now()
 		}
 	}
-}
-
-// resume returns the progress of an earlier export with the same parameters, or p.
-func (p exported) resume(record string) (exported, error) {
-	content, err := os.ReadFile(record)
-	if errors.Is(err, fs.ErrNotExist) {
-		return p, nil
-	}
-	var before exported
-	if err == nil {
-		err = json.Unmarshal(content, &before)
-	}
-	if err != nil {
-		return p, fmt.Errorf("reading the progress of an earlier export: %w; --restart starts over", err)
-	}
-	if before.Command != p.Command {
-		return p, fmt.Errorf("%s belongs to an export of something else (%s); --restart starts over", record, before.Command)
-	}
-	return before, nil
-}
-
-// save writes the progress after everything that it counts is in the file.
-func (p exported) save(record string, out *vectorfile.Writer) (err error) {
-	if p.At, err = out.Flush(); err != nil {
-		return err
-	}
-	content, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(record, append(content, '\n'))
 }

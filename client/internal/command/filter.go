@@ -83,14 +83,14 @@ type geoJSON struct {
 	Lon float64 `json:"lon"`
 }
 
-// parseFilter reads a filter, or a single condition, in the JSON of Qdrant's REST API.
+// parseFilter reads the short form, or a filter or a single condition in the JSON of Qdrant's REST API.
 func parseFilter(text string) (vector.Filter, error) {
 	text = strings.TrimSpace(text)
 	if text == "" || strings.Join(strings.Fields(text), "") == "{}" {
 		return vector.Filter{}, nil
 	}
 	if text[0] != '{' {
-		return vector.Filter{}, errors.New(`it is not JSON, such as {"key": "lang", "match": {"value": "en"}}`)
+		return parseShortFilter(text)
 	}
 	f, err := readCondition([]byte(text), 0)
 	return f, errors.Join(err, f.Err())

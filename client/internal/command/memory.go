@@ -28,6 +28,7 @@ type part struct {
 	// Memory is cold, cached or pinned. Cold parts are read from disk when they are needed, and need no memory of
 	// their own.
 	Memory string `json:"memory"`
+	OnDisk bool   `json:"on_disk,omitempty"`
 }
 
 // estimate is the memory that a collection takes.
@@ -47,7 +48,7 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 	config := info.GetConfig()
 	var e estimate
 	add := func(what string, each float64, memory qdrant.Memory) {
-		p := part{What: what, Bytes: uint64(each * float64(points)), Memory: wordOf(memory)}
+		p := part{What: what, Bytes: uint64(each * float64(points)), Memory: wordOf(memory), OnDisk: memory == qdrant.Memory_Cold}
 		e.Parts = append(e.Parts, p)
 		if memory != qdrant.Memory_Cold {
 			e.Copy += p.Bytes

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,6 +22,7 @@ import (
 // query has the flags of the sub-command.
 type query struct {
 	vector, like, vectorName, filter, output string
+	profile                                  string
 	limit, offset, ef                        int
 	exact, withVectors, noPayload            bool
 	threshold                                float64
@@ -33,7 +35,9 @@ func queryCommand(p Process) *cobra.Command {
 	use := "query COLLECTION"
 	cmd := command(p, use, "Search a collection", commandline.Arguments(1, 1), q.define, q.run)
 	cmd.Long = "Search a collection for the points nearest to --vector, to the point --like, or to a vector on standard input.\n\n" +
-		"A filter is JSON, as in Qdrant's REST API: a condition, or several with must, should and must_not:\n\n" +
+		"A filter has the short form, with =, !=, <, <=, >, >=, in, not in, ~ (full text), exists, empty and null:\n\n" +
+		`  lang = en and year >= 2020 and not (tags in [draft, old] or title ~ "two words")` + "\n\n" +
+		"Or it is JSON, as in Qdrant's REST API: a condition, or several with must, should and must_not:\n\n" +
 		`  {"key": "lang", "match": {"value": "en"}}` + "\n" +
 		`  {"must": [{"key": "year", "range": {"gte": 2020}}], "must_not": [{"key": "tags", "match": {"any": ["draft", "old"]}}]}` +
 		"\n\nThe server does not find a whole number that is stored as a floating-point number by its value, but by a range."
@@ -48,6 +52,8 @@ func (q *query) define(f *commandline.Set) {
 	f.StringVar(&q.filter, "filter", "", "what hits must match")
 	f.IntVar(&q.limit, "limit", 10, "number of hits")
 	f.IntVar(&q.offset, "offset", 0, "number of hits to skip")
+	f.StringVar(&q.profile, "profile", "", "deprecated: development means --ef 256, and production --ef 512")
+	f.From("QDRANT_PROFILE", "profile")
 	f.IntVar(&q.ef, "ef", 0, "number of candidates of the search (hnsw_ef); 0 means 128, or less if the collection allows less")
 	f.BoolVar(&q.exact, "exact", false, "compare all vectors, without the index")
 	f.Float64Var(&q.threshold, "threshold", 0, "leave out hits with a worse score")
@@ -165,8 +171,13 @@ func (q *query) options() ([]vector.Option, error) {
 		}
 		options = append(options, filter)
 	}
-	if q.ef > 0 {
-		options = append(options, vector.EF(q.ef))
+	// The benchmark reads the same variable, and knows more profiles.
+	ofProfile, known := map[string]int{"": 0, "development": 256, "production": 512}[q.profile]
+	if !known && q.flags.Changed("profile") {
+		return nil, commandline.Usage("--profile: %q is neither development nor production", q.profile)
+	}
+	if ef := cmp.Or(q.ef, ofProfile); ef > 0 {
+		options = append(options, vector.EF(ef))
 	}
 	if q.exact {
 		options = append(options, vector.Exact())

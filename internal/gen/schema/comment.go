@@ -74,7 +74,7 @@ func (p *parser) annotation(k *Key, line string) {
 	switch {
 	case m == nil || m[3] == "":
 		p.errorf(k.Line, k.Path, "annotation %q is not of the form %q", line, "@name: text")
-	case !slices.Contains([]string{"type", "default", "enum", "pattern", "min", "max", "former"}, m[1]):
+	case !slices.Contains([]string{"type", "default", "enum", "pattern", "min", "max", "former", "required"}, m[1]):
 		p.errorf(k.Line, k.Path, "unknown annotation @%s", m[1])
 	case k.notes.text[m[1]] != "":
 		p.errorf(k.Line, k.Path, "@%s is given twice", m[1])

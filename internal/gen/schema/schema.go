@@ -18,7 +18,8 @@
 //	@min:     the least number.
 //	@max:     the largest number.
 //	@former:  only for a closed object: keys that it had in earlier versions, separated by commas. The schema accepts
-//	          them, so that the chart can refuse them with a message that names what to use instead.
+//	          them, and the chart maps them. /NAME is a key at the top level.
+//	@required: why null is refused. Otherwise the chart takes the default for it.
 //
 // Types are string, integer (32 bits), int64, number, boolean, null and object (any keys); []T is a list of T, and
 // map[string]T a map whose values are T. The elements of []T|[]U may be mixed. Types with the rules of Kubernetes are
@@ -38,7 +39,7 @@
 //
 // quantization and serverConfig are objects in Qdrant's configuration syntax.
 //
-// A duration is a whole number of one unit: 30s, 5m, 24h, 90d. Every duration of the chart has this form.
+// A duration is a whole number of one unit: 30s, 5m, 24h, 90d. An anyDuration can also be 1m30s, 500ms or 0.
 //
 // An annotation about strings or numbers holds for that branch of a union, or else for the elements of its list or map.
 // Where null is in the union, it stays allowed.
@@ -268,12 +269,16 @@ func (p *parser) closedObject(k *Key, value *yamlnode.Node, defaults map[string]
 	k.schema = closed(k.children)
 	k.schema.Description = k.Description
 	for _, name := range k.notes.former() {
+		if top, is := strings.CutPrefix(name, "/"); is {
+			k.Former = append(k.Former, top)
+			continue
+		}
 		if k.schema.Properties[name] != nil {
 			p.errorf(k.Line, k.Path, "@former: the key %q is still there", name)
 			continue
 		}
 		k.Former = append(k.Former, k.Path+"."+name)
-		k.schema.Properties[name] = &node{Description: "A key of earlier versions. The message of the chart says what replaces it.", Deprecated: true}
+		k.schema.Properties[name] = deprecated(k.Path + "." + name)
 	}
 }
 

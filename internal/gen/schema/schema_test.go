@@ -59,12 +59,6 @@ func TestSchema(t *testing.T) {
   "$schema": "http://json-schema.org/draft-07/schema#",
   "type": "object",
   "additionalProperties": false,
-  "required": [
-    "config",
-    "level",
-    "replicas",
-    "storage"
-  ],
   "properties": {
     "config": {
       "description": "Anything.",
@@ -95,10 +89,6 @@ func TestSchema(t *testing.T) {
       "description": "Where things are kept.",
       "type": "object",
       "additionalProperties": false,
-      "required": [
-        "size",
-        "tuning"
-      ],
       "properties": {
         "class": {
           "description": "Class.",
@@ -122,9 +112,6 @@ func TestSchema(t *testing.T) {
           "description": "A level further down.",
           "type": "object",
           "additionalProperties": false,
-          "required": [
-            "ratio"
-          ],
           "properties": {
             "ratio": {
               "description": "Share.",
@@ -135,19 +122,6 @@ func TestSchema(t *testing.T) {
         }
       }
     }
-  },
-  "if": {
-    "required": [
-      "config",
-      "level",
-      "replicas",
-      "storage"
-    ]
-  },
-  "else": {
-    "required": [
-      "upgrade with --reset-then-reuse-values, not with --reuse-values"
-    ]
   }
 }
 `, string(got))

@@ -25,8 +25,6 @@ type node struct {
 	Required             []string         `json:"required,omitempty"`
 	Properties           map[string]*node `json:"properties,omitempty"`
 	AllOf                []*node          `json:"allOf,omitempty"`
-	If                   *node            `json:"if,omitempty"`
-	Else                 *node            `json:"else,omitempty"`
 	Default              json.RawMessage  `json:"default,omitempty"`
 	Deprecated           bool             `json:"deprecated,omitempty"` // draft-07 ignores it; editors and our documents' tests do not
 }
@@ -138,6 +136,8 @@ func namedType(name string) (*node, error) {
 		return &node{Type: types{"object"}, AllOf: []*node{serverConfig()}}, nil
 	case "duration":
 		return text(durationPattern), nil
+	case "anyDuration":
+		return text(`^(0|([0-9]+(\.[0-9]+)?(ns|us|ms|s|m|h|d|w|y))+)$`), nil
 	case "port":
 		return &node{Type: types{"integer"}, Minimum: "1", Maximum: "65535"}, nil
 	case "intOrPercent":
@@ -159,7 +159,8 @@ func namedType(name string) (*node, error) {
 	case "labels":
 		return named(qualifiedNamePattern, maxNameLength, text(labelValuePattern)), nil
 	case "annotations":
-		return named(qualifiedNamePattern, maxNameLength, &node{Type: types{"string"}}), nil
+		// Unlike labels, they can have capitals in the prefix.
+		return named(`^(`+strings.ReplaceAll(subdomain, "a-z", "A-Za-z")+`/)?`+qualifiedPart+`$`, maxNameLength, &node{Type: types{"string"}}), nil
 	}
 	return nil, fmt.Errorf("@type: unknown type %q", name)
 }
@@ -240,9 +241,13 @@ func closed(keys []*Key) *node {
 	for _, k := range keys {
 		name := k.Path[strings.LastIndex(k.Path, ".")+1:]
 		n.Properties[name] = k.schema
-		// Helm merges the user's values over the chart's, so a key is missing only if the user set it to null; Helm
-		// removes it before it checks the schema. A template would read 0, false or a nil map.
-		if !slices.Contains(k.JSONTypes, "null") {
+		for _, former := range k.Former {
+			if !strings.Contains(former, ".") {
+				n.Properties[former] = deprecated(former)
+			}
+		}
+		// The templates fill in other keys that are missing.
+		if k.notes.text["required"] != "" {
 			n.Required = append(n.Required, name)
 		}
 	}
@@ -250,16 +255,10 @@ func closed(keys []*Key) *node {
 	return n
 }
 
-// reuse is the cure that a missing top-level key has in Helm's message.
-const reuse = "upgrade with --reset-then-reuse-values, not with --reuse-values"
-
 // Schema returns the JSON Schema, its properties in alphabetical order.
 func (v *Values) Schema() ([]byte, error) {
 	root := closed(v.keys)
 	root.Schema = "http://json-schema.org/draft-07/schema#"
-	// With --reuse-values, an upgrade has the defaults of the older chart, and so lacks what is new. Helm checks the schema
-	// before it renders a message of ours, and the only text that it repeats is the names of missing keys.
-	root.If, root.Else = &node{Required: root.Required}, &node{Required: []string{reuse}}
 	text, err := encode(root)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the schema: %w", err)

@@ -19,7 +19,9 @@ const checkPause = 2 * time.Second
 func checkCommand(b builder) *cobra.Command {
 	define := func(f *flags) {
 		s := f.settings
-		f.looking()
+		f.cluster()
+		f.optionalKubernetes()
+		f.planning()
 		f.store()
 		f.backupObject()
 		f.takeOver()
@@ -90,6 +92,9 @@ func runCheck(ctx context.Context, s *settings, _ []string) error {
 
 // checkUpgrade looks until an upgrade can begin or the time is over.
 func checkUpgrade(ctx context.Context, s *settings) error {
+	if s.namespace == "" {
+		return commandline.Usage("with --upgrade, set %s or --namespace", variable("namespace"))
+	}
 	deadline := time.Now().Add(s.timeout)
 	for {
 		seen, err := s.look(ctx)

@@ -84,9 +84,14 @@ func (f *flags) memoryLimit() {
 }
 
 func (f *flags) kubernetes() {
+	f.optionalKubernetes()
+	f.Require("namespace")
+}
+
+func (f *flags) optionalKubernetes() {
 	s := f.settings
 	f.memoryLimit()
-	f.must(&s.namespace, "namespace", "namespace of the release")
+	f.StringVar(&s.namespace, "namespace", "", "namespace of the release")
 	f.IntVar(&s.replicasLimit, "replicas-limit", start.DefaultReplicasLimit, "highest number of pods that the release can have")
 }
 

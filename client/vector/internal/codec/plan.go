@@ -35,7 +35,7 @@ func planOf(t reflect.Type) (*plan, error) {
 	}
 	p, err := makePlan(t)
 	if err != nil {
-		return nil, fmt.Errorf("type %s: %w", typeName(t), err)
+		return nil, fmt.Errorf("type %s: %w%s", typeName(t), err, commaHints(t))
 	}
 	kept, _ := plans.LoadOrStore(t, p)
 	return kept.(*plan), nil

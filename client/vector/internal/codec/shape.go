@@ -341,9 +341,6 @@ func eachField(t reflect.Type, outer []int, visit func(f reflect.StructField, tg
 		f := t.Field(i)
 		index := append(slices.Clone(outer), i)
 		tg, err := readTag(f.Tag.Get("vector"))
-		if err == nil {
-			err = missingComma(f)
-		}
 		if err != nil {
 			return fmt.Errorf("field %s: %w", f.Name, err)
 		}

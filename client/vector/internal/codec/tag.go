@@ -87,7 +87,20 @@ func readTag(text string) (tag, error) {
 	return t, nil
 }
 
-// missingComma refuses a tag such as vector:"id", which names the field instead of tagging it.
+// commaHints names the tags of an invalid type that may lack a comma. In a valid type, they name fields such as "size".
+func commaHints(t reflect.Type) (hints string) {
+	if t.Kind() != reflect.Struct {
+		return ""
+	}
+	for _, f := range reflect.VisibleFields(t) {
+		if err := missingComma(f); err != nil {
+			hints += fmt.Sprintf("; field %s: %v", f.Name, err)
+		}
+	}
+	return hints
+}
+
+// missingComma describes a tag such as vector:"id", which names the field instead of tagging it.
 func missingComma(f reflect.StructField) error {
 	text := f.Tag.Get("vector")
 	word, _, _ := strings.Cut(text, "=")

@@ -130,14 +130,12 @@ func TestTypesThatAreRefused(t *testing.T) {
 			V []int `vector:",vector"`
 		}](t, "a vector must be a []float32, a []float64, a [][]float32 or a Sparse")
 		refused[struct {
-			id
 			V []float32 `vector:"vector"`
 		}](t, `has the name "vector"; to tag it, write vector:",vector", and to name it, vector:"vector,"`)
 		refused[struct {
 			Key uint64 `vector:"id"`
 		}](t, `field Key: has the name "id"; to tag it, write vector:",id"`)
 		refused[struct {
-			id
 			Lang string `vector:"index=keyword"`
 		}](t, `write vector:",index=keyword"`)
 		refused[struct {

@@ -1,0 +1,59 @@
+package compatibility
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
+)
+
+// TestCommands runs the command lines of the documents of each release, and continues from the checkpoints that they have written.
+func TestCommands(t *testing.T) {
+	t.Parallel()
+	for _, main := range []string{"cmd/vector", "client/cmd/vector"} {
+		binary := build(t, root, main)
+		// begin returns a shell with a new server, in a directory with the stored files.
+		begin := func(t *testing.T) func(string) string {
+			directory, target := t.TempDir(), qdranttest.Start(t, 1, qdranttest.Options{}).Target()
+			for _, file := range glob(t, "testdata/formats/checkpoints/*") {
+				content := bytes.ReplaceAll(read(t, file), []byte("127.0.0.1:16334"), []byte(target))
+				require.NoError(t, os.WriteFile(filepath.Join(directory, filepath.Base(file)), content, 0o600))
+			}
+			return func(script string) string {
+				return run(t, directory, "env", "-i", "QDRANT_TARGET="+target, "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "sh", "-ec", script)
+			}
+		}
+		eachRelease(t, func(t *testing.T, record string) {
+			shell := begin(t)
+			shell("vector load rows.jsonl --collection rows; vector export rows embeddings.parquet")
+			assert.Contains(t, shell(string(read(t, record, "commands.txt"))), "year")
+			assert.Contains(t, shell("vector query docs --like 1 --profile development; vector inspect docs --output json"), `"payload_on_disk"`)
+		})
+		t.Run("checkpoints", func(t *testing.T) {
+			shell := begin(t)
+			// Git does not keep the time of a file.
+			shell("vector load rows.jsonl --collection loaded --continue; vector export loaded rest.jsonl")
+			assert.Equal(t, "10", strings.TrimSpace(shell("wc -l <rest.jsonl")), "the checkpoint is at 20 of 30 rows")
+			shell("vector load rows.jsonl --collection rows --distance dot; vector export rows whole.jsonl")
+			for _, file := range []string{"unversioned.jsonl", "version-2.jsonl"} {
+				assert.Contains(t, shell("vector export rows "+file+" 2>&1; cmp whole.jsonl "+file), "continuing")
+			}
+		})
+	}
+}
+
+func TestCheckWithoutANamespace(t *testing.T) {
+	t.Parallel()
+	w := shepherdtest.New(t, 1, qdranttest.Options{})
+	delete(w.Env, "SHEPHERD_NAMESPACE")
+	code, out, said := w.RunWith(t.Context(), w.DialWithSidecars(t, http.StatusOK), "check", "--replicas=1")
+	assert.Zero(t, code, out+said)
+}

@@ -1,0 +1,97 @@
+package compatibility
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
+	snapshotfake "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/fake"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
+)
+
+const formats = "testdata/formats"
+
+func TestAStoredClaimAndItsVolume(t *testing.T) {
+	t.Parallel()
+	names := kube.Names{Namespace: "n", StatefulSet: "q"}
+	stored := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: names.Claim(0)}}
+	require.NoError(t, json.Unmarshal(read(t, formats, "claim/annotations.json"), &stored.Annotations))
+	claim, _, err := kube.New(fake.NewClientset(stored), names).Claim(t.Context(), 0)
+	require.NoError(t, err)
+	assert.EqualValues(t, 7, claim.Peer)
+	assert.Equal(t, 2, claim.Starts)
+	volume, err := start.ReadVolume(formats + "/claim/volume")
+	require.NoError(t, err)
+	assert.Equal(t, claim.Starts, volume.Starts)
+	assert.Equal(t, claim.Peer, volume.State.Peer)
+}
+
+func TestAStoredSetOfVolumeSnapshots(t *testing.T) {
+	t.Parallel()
+	var stored snapshotv1.VolumeSnapshotList
+	require.NoError(t, json.Unmarshal(read(t, formats, "volume-snapshots.json"), &stored))
+	client := volumesnapshot.Client{
+		Names:     kube.Names{Namespace: "production", StatefulSet: "q"},
+		Core:      fake.NewClientset(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "production"}}),
+		Snapshots: snapshotfake.NewSimpleClientset(&stored).SnapshotV1(), //nolint:staticcheck // the module has no NewClientset
+	}
+	set, err := client.Restore(t.Context(), volumesnapshot.RestoreOptions{To: client.Names})
+	require.NoError(t, err)
+	assert.Equal(t, volumesnapshot.Cut{Term: 3, Commit: 40, Peers: []clusterapi.PeerID{101, 102, 103}, Server: "1.19.0", Points: 1000}, set.Cut)
+	claim, err := client.Core.CoreV1().PersistentVolumeClaims("production").Get(t.Context(), "qdrant-storage-q-2", metav1.GetOptions{})
+	require.NoError(t, err)
+	assert.Equal(t, "fast", *claim.Spec.StorageClassName)
+	assert.Equal(t, "103", claim.Annotations[kube.AnnotationPeer])
+}
+
+// TestAStoredBackup compares a restore with what was read from the source of the backup.
+func TestAStoredBackup(t *testing.T) {
+	t.Parallel()
+	url, store := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0].URL(), objectstore.Start(t, "127.0.0.1")
+	store.MC(t, "cp", "--recursive", formats+"/backup-v1/objects/v1", "store/"+objectstore.Bucket+"/")
+	var said strings.Builder
+	args := []string{"restore", "--endpoint=" + store.URL, "--bucket=" + objectstore.Bucket, "--url=" + url, "--replication-factor=1"}
+	process := command.Process{Env: func(name string) string { return objectstore.Keys(objectstore.Root)[name] }, Out: io.Discard, Err: &said, Dial: command.Dial}
+	require.Zero(t, command.Run(t.Context(), "test", args, process), &said)
+
+	type point struct{ ID, Payload, Vector any }
+	var want struct {
+		Aliases     map[string]string
+		Collections map[string]struct{ Points []point }
+	}
+	require.NoError(t, json.Unmarshal(read(t, formats, "backup-v1/expected.json"), &want))
+	require.Len(t, want.Collections, 8)
+	server := clusterapi.New(url, "")
+	aliases, err := server.Aliases(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, want.Aliases, aliases)
+	for name, collection := range want.Collections {
+		view, err := server.CollectionCluster(t.Context(), name)
+		require.NoError(t, err)
+		var all []point
+		for _, replica := range view.Replicas {
+			page, err := server.ScrollReplica(t.Context(), name, replica.Shard, clusterapi.ScrollRequest{Limit: 100, WithPayload: true, WithVector: true})
+			require.NoError(t, err)
+			var points []point
+			text, err := json.Marshal(page.Points)
+			require.NoError(t, errors.Join(err, json.Unmarshal(text, &points)))
+			all = append(all, points...)
+		}
+		assert.ElementsMatch(t, collection.Points, all, name)
+	}
+}
