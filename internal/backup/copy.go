@@ -46,6 +46,9 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 	if _, ofStore := errors.AsType[store.CallError](err); ofStore || ctx.Err() != nil || t.Window.check(time.Now()) != nil {
 		return err
 	}
+	if _, away := t.Cluster.members(ctx); away != nil {
+		return err
+	}
 	t.fail(task.source.Name, err)
 	return nil
 }

@@ -35,37 +35,47 @@ func (j Job) candidates(ctx context.Context, o RestoreOptions) (catalog.Backups,
 // ofOneCluster returns the backups of the destination if it has any, or else those of the cluster with the newest one.
 func ofOneCluster(list catalog.Backups, destination string) (_ catalog.Backups, notes []string) {
 	clusters := list.Clusters()
-	if len(clusters) < 2 {
+	if len(clusters) == 0 {
 		return list, nil
 	}
 	chosen := clusters[max(0, slices.Index(clusters, destination))]
-	return list.Of(chosen), []string{fmt.Sprintf("the prefix has backups of the clusters %v, and %s is taken: --cluster chooses another", clusters, chosen)}
+	own := list.Of(chosen)
+	if len(own) < len(list) {
+		notes = append(notes, fmt.Sprintf("the prefix has backups of several clusters, and %s is taken: --cluster or --backup chooses another", chosen))
+	}
+	return own, notes
 }
 
-// newestUsable returns the newest backup that is not damaged and has all wanted collections, and why it skips newer ones. If there
-// is none, it returns the best that there is. It does not skip an invalid manifest, whose cause may be a wrong key.
-func (j Job) newestUsable(ctx context.Context, list catalog.Backups, o RestoreOptions) (_ catalog.Backup, notes []string) {
+// newestUsable returns the newest backup that is not damaged, and why it skips newer ones; if all are, the newest. It skips a partial
+// one only for another that has the wanted collections. It does not skip an invalid manifest, whose cause may be a wrong key.
+func (j Job) newestUsable(ctx context.Context, list catalog.Backups, o RestoreOptions) (chosen catalog.Backup, notes []string) {
+	var lacks, skipped []string
+	chosen = list[len(list)-1]
 	for _, b := range slices.Backward(list) {
-		unfit := b.Problem()
-		if unfit == "" && b.Failed > 0 {
-			contents, _ := j.Catalog.Contents(ctx, b, o.Identities) // the plan reports an error
-			if lacks := o.lacking(contents); lacks != nil {
-				unfit = fmt.Sprintf("it is partial, and lacks %v", lacks)
-			}
+		if b.Problem() != "" && b.Invalid == "" {
+			skipped = append(skipped, fmt.Sprintf("the newer backup %s is skipped (%s)", b.ID, b.Problem()))
+			continue
 		}
-		if unfit == "" || b.Invalid != "" {
-			return b, notes
+		if lacks == nil && b.Failed == 0 {
+			return b, skipped
 		}
-		notes = append(notes, fmt.Sprintf("the newer backup %s is skipped (%s)", b.ID, unfit))
+		contents, _ := j.Catalog.Contents(ctx, b, o.Identities) // the plan reports an error
+		absent := func(name string) bool {
+			return !slices.ContainsFunc(contents.Collections, func(c catalog.Collection) bool { return c.Name == name })
+		}
+		if o.lacking(contents) == nil && !slices.ContainsFunc(lacks, absent) {
+			return b, skipped
+		}
+		if lacks == nil {
+			chosen, notes, lacks = b, skipped, o.lacking(contents)
+			skipped = append(skipped, fmt.Sprintf("the newer backup %s is partial, and lacks %v: with --exclude, it restores the others", b.ID, lacks))
+		}
 	}
-	if partial, found := list.Newest(func(b catalog.Backup) bool { return b.Problem() == "" }); found {
-		return partial, nil
-	}
-	return list[len(list)-1], nil
+	return chosen, notes
 }
 
-// ToVerify returns the newest backup, and the newest of each other cluster if no verification has tried it. A verification does not
-// know its cluster, so it leaves out those that are encrypted for others.
+// ToVerify returns the newest backup, and the newest of each other cluster if that has no result yet. A verification does not
+// know its cluster, so it leaves out those that are encrypted or signed for others.
 func (j Job) ToVerify(ctx context.Context, identities archive.Identities) (ids []catalog.ID, err error) {
 	list, err := j.candidates(ctx, RestoreOptions{})
 	if err != nil {
@@ -74,7 +84,7 @@ func (j Job) ToVerify(ctx context.Context, identities archive.Identities) (ids [
 	for _, cluster := range list.Clusters() {
 		own := list.Of(cluster)
 		b := own[len(own)-1]
-		if _, err := j.Catalog.Contents(ctx, b, identities); !errors.Is(err, archive.ErrIdentity) && (ids == nil || b.Verification == nil) {
+		if _, err := j.Catalog.Contents(ctx, b, identities); b.Invalid == "" && !errors.Is(err, archive.ErrIdentity) && (ids == nil || b.Verification == nil || b.Verification.Inconclusive) {
 			ids = append(ids, b.ID)
 		}
 	}

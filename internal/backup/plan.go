@@ -160,6 +160,9 @@ func (o RestoreOptions) plan(b catalog.Backup, contents catalog.Contents, to des
 	if len(p.Collections) == 0 && len(o.Exclude) > 0 {
 		wrong = append(wrong, errors.New("--exclude leaves no collection"))
 	}
+	if len(contents.Exclude) > 0 {
+		p.Notes = append(p.Notes, fmt.Sprintf("the backup was taken without %v", contents.Exclude))
+	}
 	if lacks := o.lacking(contents); lacks != nil {
 		p.Notes = append(p.Notes, fmt.Sprintf("the backup is partial: restore %v from an earlier one", lacks))
 	}

@@ -74,7 +74,10 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (p Pruned, er
 // decide returns the backups to delete. A doubt about one cluster does not keep those of another.
 func (o PruneOptions) decide(backups []retention.Backup, abandoned map[catalog.ID]catalog.Run, now time.Time, skew time.Duration) (doomed []catalog.ID, p Pruned, doubt error) {
 	expired, doubts := o.Policy.ExpiredByCluster(backups, now, skew)
-	expired = slices.DeleteFunc(expired, func(b retention.Backup) bool { return !o.covers(b.Cluster) })
+	// Backups without a name that go on beside those of this cluster are of another one, with a retention of its own.
+	first := slices.IndexFunc(backups, func(b retention.Backup) bool { return b.Cluster != "" && slices.Contains(o.Clusters, b.Cluster) })
+	shared := first >= 0 && slices.ContainsFunc(backups[first:], func(b retention.Backup) bool { return b.Cluster == "" && !b.Unknown })
+	expired = slices.DeleteFunc(expired, func(b retention.Backup) bool { return !o.covers(b.Cluster) || shared && b.Cluster == "" })
 	counts, latest := map[string]int{}, ""
 	for _, b := range backups {
 		if counts[b.Cluster]++; !o.covers(b.Cluster) {

@@ -33,6 +33,9 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 	if v := b.Verification; v != nil && v.Inconclusive {
 		notes = append(notes, "the verification of this backup was inconclusive: prefer a verified one, with --backup")
 	}
+	if b.Cluster != "" && b.Cluster != to.identity {
+		notes = append(notes, "the backup is of another cluster, "+b.Cluster)
+	}
 	p, err := j.plan(ctx, b, o, to)
 	p.Notes = slices.Concat(notes, skipped, p.Notes)
 	switch {

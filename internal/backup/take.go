@@ -109,6 +109,10 @@ func (t *taker) take(ctx context.Context) error {
 		if err := inParallel(ctx, t.Parallel, missing, t.copyShard); err != nil {
 			return err
 		}
+		// A partial backup cannot be continued, so a collection whose peer was away gets a second round.
+		if round == 0 {
+			clear(t.failed)
+		}
 		if sources, server, err = t.Cluster.describe(ctx, t.wanted); err != nil {
 			return err
 		}
@@ -222,7 +226,7 @@ func (t *taker) attach(sources []source) (missing []task) {
 }
 
 func (t *taker) commit(ctx context.Context, sources []source, server string) error {
-	contents, sum := catalog.Contents{Failed: t.failed}, &t.summary
+	contents, sum := catalog.Contents{Failed: t.failed, Exclude: t.Exclude}, &t.summary
 	resumed, oldest := 0, t.began
 	sum.Ended, sum.Server, sum.Collections, sum.DeletesChecked = time.Now().UTC(), server, len(sources), true
 	for _, s := range sources {

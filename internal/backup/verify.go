@@ -32,6 +32,10 @@ func (j Job) Verify(ctx context.Context, id catalog.ID, identities archive.Ident
 		return catalog.Backup{}, err
 	}
 	b := list[len(list)-1]
+	// Nothing is recorded: the backup may be good for a cluster with other keys.
+	if b.Invalid != "" {
+		return b, fmt.Errorf("backup %s could not be verified: %s", b.ID, b.Invalid)
+	}
 	// A scratch server that does not start says nothing about the backup.
 	to, err := j.Cluster.destination(ctx)
 	if err != nil {

@@ -39,6 +39,13 @@ func TestOneBadCollection(t *testing.T) {
 		assert.Contains(t, f.works(t, "backup", broken, "--exclude=b*"), "is complete: 2 collections")
 	})
 
+	t.Run("was_never_copied", func(t *testing.T) {
+		f := newFolder(t, minio)
+		f.works(t, "backup", source.flag, "--exclude=b")
+		f.fails(t, "is partial", "backup", "--patience=0", "--url="+before(t, source.URL, refusing("/b/shards/0/snapshot", http.StatusInternalServerError)))
+		assert.Contains(t, f.works(t, "restore", source.flag, "--as=*-copy", "--dry-run"), "the backup is partial", "the older one has no more")
+	})
+
 	t.Run("has_lost_its_object", func(t *testing.T) {
 		f, whole := afterAWholeOne(t)
 		f.works(t, "backup", source.flag)

@@ -171,7 +171,7 @@ func TestGRPC(t *testing.T) {
 		}
 	}
 	assert.Equal(t, []string{"1"}, trailer.Get("retry-after"))
-	assert.Equal(t, codes.ResourceExhausted, status.Code(err), "%v", err)
+	assert.ErrorIs(t, err, vector.ErrRateLimited)
 	other := connect(start(t, server, "").grpc)
 	server.Kill()
 	_, err = other.Collections(t.Context())

@@ -59,7 +59,7 @@ type Catalog struct {
 // Backup is a backup that has a manifest.
 type Backup struct {
 	Manifest
-	// Invalid says why the manifest cannot be trusted. Then only ID and Started are set.
+	// Invalid says why the manifest cannot be trusted. Then only ID, Started and the Cluster that it claims are set.
 	Invalid string `json:"invalid,omitempty"`
 	// Missing is true if the store has lost some of its objects.
 	Missing bool `json:"objectsMissing,omitempty"`
@@ -160,7 +160,8 @@ func (c Catalog) read(ctx context.Context, b *Backup, verification string) error
 	var m Manifest
 	switch err := c.Keys.open(text, &m); {
 	case err != nil:
-		b.Invalid = "its manifest is invalid: " + err.Error()
+		_ = Keys{}.open(text, &m) // a text that cannot be read claims no cluster
+		b.Invalid, b.Cluster = "its manifest is invalid: "+err.Error(), m.Cluster
 	case m.ID != b.ID || m.Started.Sub(b.Started).Abs() > time.Second:
 		b.Invalid = "its manifest is that of another backup"
 	default:

@@ -8,9 +8,16 @@ import (
 	"strings"
 )
 
-// Of returns the backups of some clusters, and those that name none.
-func (l Backups) Of(clusters ...string) Backups {
-	return slices.DeleteFunc(slices.Clone(l), func(b Backup) bool { return b.Cluster != "" && !slices.Contains(clusters, b.Cluster) })
+// Of returns the backups of some clusters, and those before them that name none. Later ones that name none are of a cluster that
+// runs an earlier release, unless their manifest is invalid.
+func (l Backups) Of(clusters ...string) (own Backups) {
+	named := false
+	for _, b := range l {
+		if b.Cluster == "" && (!named || b.Invalid != "") || b.Cluster != "" && slices.Contains(clusters, b.Cluster) {
+			own, named = append(own, b), named || b.Cluster != ""
+		}
+	}
+	return own
 }
 
 // Clusters returns the clusters that the backups name, that of the newest backup first.

@@ -92,6 +92,8 @@ type Contents struct {
 	Collections []Collection `json:"collections"`
 	// Failed has the error of each collection that a partial backup lacks.
 	Failed map[string]string `json:"failed,omitempty"`
+	// Exclude has the patterns of the collections that were left out on purpose.
+	Exclude []string `json:"exclude,omitempty"`
 }
 
 // Collection is a collection in a backup.

@@ -30,7 +30,7 @@ func restoreCommand(b builder) *cobra.Command {
 		f.operation()
 		f.copying()
 		f.identity()
-		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and has the collections)")
+		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
 		f.StringVar(&r.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
 		f.StringVar(&r.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
 		f.StringSliceVar(&r.Collections, "collections", nil, "collections to restore (default: all)")

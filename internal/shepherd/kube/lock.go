@@ -61,7 +61,7 @@ func (l *observedLock) failed(ctx context.Context, err error) {
 	l.reason, l.failing = err, cmp.Or(l.failing, time.Now())
 	patience := l.timing.GiveUp
 	if IsDenied(err) {
-		patience = min(patience, 2*l.timing.Retry) // a new role takes a moment
+		patience = min(patience, l.timing.Renew) // a new role takes a moment, and tend looks for missing Leases twice a minute
 	}
 	if patience > 0 && time.Since(l.failing) >= patience {
 		l.giveUp()

@@ -24,6 +24,14 @@ const (
 
 // vacate deletes claims and keeps their volumes: with some drivers, the snapshots of a volume are deleted with it.
 func (c Client) vacate(ctx context.Context, o RestoreOptions, old []kube.Volume) error {
+	// The deletion of a claim that a pod uses could not be taken back.
+	pods, err := kube.New(c.Core, o.To).Pods(ctx)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(pods, func(pod kube.Pod) bool { return !pod.Deleting }); i >= 0 {
+		return fmt.Errorf("pod %s still runs on its claim: delete the pods first", pods[i].Name)
+	}
 	claims := c.Core.CoreV1().PersistentVolumeClaims(o.To.Namespace)
 	var dryRun []string
 	if o.DryRun {
