@@ -10,7 +10,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/vectorcommand"
-	bench "github.com/qdrant-shepherd/shepherd/tools/bench"
+	bench "github.com/qdrant-shepherd/shepherd/internal/bench"
 )
 
 // version is set by the linker.

@@ -1,4 +1,4 @@
-package main_test
+package bench_test
 
 import (
 	"bytes"
@@ -21,8 +21,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/bench"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
-	bench "github.com/qdrant-shepherd/shepherd/tools/bench"
 )
 
 func requireServer(t *testing.T) {

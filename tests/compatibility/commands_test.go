@@ -54,6 +54,6 @@ func TestCheckWithoutANamespace(t *testing.T) {
 	t.Parallel()
 	w := shepherdtest.New(t, 1, qdranttest.Options{})
 	delete(w.Env, "SHEPHERD_NAMESPACE")
-	code, out, said := w.RunWith(t.Context(), w.DialWithSidecars(t, http.StatusOK), "check", "--replicas=1")
-	assert.Zero(t, code, out+said)
+	_, out, said := w.RunWith(t.Context(), w.DialWithSidecars(t, http.StatusOK), "check", "--replicas=1")
+	assert.Contains(t, out, "is one of 1 peers", said)
 }

@@ -85,12 +85,17 @@ func TestAStoredBackup(t *testing.T) {
 		require.NoError(t, err)
 		var all []point
 		for _, replica := range view.Replicas {
-			page, err := server.ScrollReplica(t.Context(), name, replica.Shard, clusterapi.ScrollRequest{Limit: 100, WithPayload: true, WithVector: true})
-			require.NoError(t, err)
-			var points []point
-			text, err := json.Marshal(page.Points)
-			require.NoError(t, errors.Join(err, json.Unmarshal(text, &points)))
-			all = append(all, points...)
+			for request := (clusterapi.ScrollRequest{Limit: 100, WithPayload: true, WithVector: true}); ; {
+				page, err := server.ScrollReplica(t.Context(), name, replica.Shard, request)
+				require.NoError(t, err)
+				var points []point
+				text, err := json.Marshal(page.Points)
+				require.NoError(t, errors.Join(err, json.Unmarshal(text, &points)))
+				all = append(all, points...)
+				if request.Offset = page.Next; page.Next == nil {
+					break
+				}
+			}
 		}
 		assert.ElementsMatch(t, collection.Points, all, name)
 	}

@@ -68,6 +68,16 @@ func public(t *testing.T, tree string) map[string]*packages.Package {
 	return byName
 }
 
+// forwarded reports whether a change in pkg/ only replaces types with their aliases from client/, which apidiff takes for other types.
+// The records of client/ hold their fields and methods.
+func forwarded(path, change string) bool {
+	name, forwards := strings.CutPrefix(path, module+"pkg/")
+	plain := strings.NewReplacer(module+"client/"+name+".", "", module+"client/", module+"pkg/", "[T any]", "[T]").Replace(change)
+	_, both, _ := strings.Cut(plain, "changed from ")
+	from, to, found := strings.Cut(both, " to ")
+	return forwards && found && from == to
+}
+
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
 	today := public(t, root)
@@ -80,7 +90,7 @@ func TestGoAPI(t *testing.T) {
 			was, err := gcexportdata.Read(data, token.NewFileSet(), map[string]*types.Package{}, is.PkgPath)
 			require.NoError(t, err)
 			for _, change := range apidiff.Changes(was, is.Types).Changes {
-				assert.True(t, change.Compatible, "%s: %s", is.PkgPath, change.Message)
+				assert.True(t, change.Compatible || forwarded(is.PkgPath, change.Message), "%s: %s", is.PkgPath, change.Message)
 			}
 		}
 	})

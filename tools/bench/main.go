@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	bench "github.com/qdrant-shepherd/shepherd/tools/bench"
+	bench "github.com/qdrant-shepherd/shepherd/internal/bench"
 )
 
 func main() {
