@@ -65,6 +65,11 @@ func (c Cluster) members(ctx context.Context) (members, error) {
 	if len(views) == 0 {
 		return members{}, err
 	}
+	if c.Reach == nil {
+		if err := oneCluster(views); err != nil {
+			return members{}, err
+		}
+	}
 	more, moreErr := ask(ctx, c.others(views), (*clusterapi.Client).Cluster)
 	maps.Copy(views, more)
 	for leader, own := range views {
@@ -80,6 +85,21 @@ func (c Cluster) members(ctx context.Context) (members, error) {
 		}
 	}
 	return members{}, errors.Join(errors.New("no majority of the peers answers and follows one leader"), cmp.Or(moreErr, err))
+}
+
+// oneCluster refuses servers that have no peer in common. Each step could otherwise ask another cluster, and miss collections.
+func oneCluster(views map[*clusterapi.Client]clusterapi.Cluster) error {
+	for a, one := range views {
+		for b, other := range views {
+			common := slices.ContainsFunc(one.Peers, func(p clusterapi.Peer) bool {
+				return slices.ContainsFunc(other.Peers, func(q clusterapi.Peer) bool { return p.ID == q.ID })
+			})
+			if a.URL() < b.URL() && !common {
+				return refuse("%s and %s are not peers of one cluster: correct --url", a.URL(), b.URL())
+			}
+		}
+	}
+	return nil
 }
 
 // others returns clients for the peers that are listed and have not answered.

@@ -88,12 +88,15 @@ func (o PruneOptions) decide(backups []retention.Backup, abandoned map[catalog.I
 			p.Notes = append(p.Notes, fmt.Sprintf("backup %s has a problem (%s)", b.ID, b.Problem))
 		}
 	}
-	// Only the doubt about the cluster with the newest backup is an error: that about a deleted cluster would never end.
 	doubt = doubts[latest]
 	for _, cluster := range slices.Sorted(maps.Keys(counts)) {
-		if !o.covers(cluster) {
+		switch other, has := errors.AsType[*retention.Doubt](doubts[cluster]); {
+		case !o.covers(cluster):
 			p.Notes = append(p.Notes, fmt.Sprintf("%d are of cluster %s, and stay without --take-over (backup.takeOver)", counts[cluster], cluster))
-		} else if cluster != latest && doubts[cluster] != nil {
+		case cluster == latest || !has:
+		case other.Rule != "stale" && o.Clusters == nil:
+			doubt = errors.Join(doubt, fmt.Errorf("of cluster %s, %w", cmp.Or(cluster, "-"), other))
+		default: // an error about a deleted cluster would never end
 			p.Notes = append(p.Notes, fmt.Sprintf("of cluster %s, %s", cmp.Or(cluster, "-"), doubts[cluster]))
 		}
 	}

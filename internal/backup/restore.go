@@ -42,7 +42,7 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 	case o.ID == "" && b.Problem() != "":
 		return Plan{}, errors.Join(fmt.Errorf("backup %s has a problem (%s): name another one with --backup, or this one to try it", b.ID, b.Problem()), p.Damage())
 	case err != nil:
-		return p, fmt.Errorf("backup %s cannot be restored: %w", b.ID, err)
+		return p, fmt.Errorf("backup %s cannot be restored: %w%s", b.ID, err, strings.Join(append([]string{""}, p.Notes...), "\n"))
 	}
 	return p, nil
 }
@@ -113,7 +113,7 @@ func (j Job) Restore(ctx context.Context, p Plan) error {
 		if left := j.Cluster.discard(ctx, t.As); left != nil {
 			return errors.Join(failed, fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, err, left))
 		}
-		failed = errors.Join(failed, fmt.Errorf("restoring collection %s: %w; nothing of it is left: repeat the restore, or take this collection from an earlier backup", t.As, err))
+		failed = errors.Join(failed, fmt.Errorf("restoring collection %s: %w; nothing of it is left: repeat the restore when the cause is gone, or take %s from an earlier --backup", t.As, err, t.Name))
 		if _, ofStore := errors.AsType[store.CallError](err); ofStore && !errors.Is(err, store.ErrNotFound) {
 			return failed
 		}

@@ -87,9 +87,15 @@ func (t *taker) take(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	first, server, err := t.Cluster.describe(ctx, t.wanted)
+	none := ErrEmpty
+	first, server, err := t.Cluster.describe(ctx, func(name string) bool {
+		if t.Exclude.Match(name) {
+			none = errors.New("--exclude (backup.exclude) leaves no collection")
+		}
+		return t.wanted(name)
+	})
 	if err != nil || len(first) == 0 {
-		return cmp.Or(err, ErrEmpty)
+		return cmp.Or(err, none)
 	}
 	if err := t.begin(ctx, runs); err != nil {
 		return err

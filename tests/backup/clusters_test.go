@@ -40,6 +40,8 @@ func TestTwoClustersOnOnePrefix(t *testing.T) {
 	prod, staging := startServers(t, 1, qdrantprocess.Options{}), startServers(t, 1, qdrantprocess.Options{Single: true})
 	prod.createSmall(t, "orders")
 	staging.createSmall(t, "trials")
+	f.fails(t, "not peers of one cluster", "backup", prod.flag, staging.flag)
+	f.fails(t, "leaves no collection", "backup", prod.flag, "--exclude=*")
 	earlier := f.past(t, 40, 1)
 	f.fails(t, "manifests", "backup", prod.flag, f.through(t, refusing("/manifests/", http.StatusForbidden)))
 	assert.NotContains(t, f.works(t, "backup", staging.flag), "continuing")

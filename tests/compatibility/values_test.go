@@ -3,6 +3,7 @@ package compatibility
 import (
 	"bytes"
 	"encoding/json"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -25,12 +26,15 @@ func TestValuesFiles(t *testing.T) {
 	t.Parallel()
 	eachRelease(t, func(t *testing.T, record string) {
 		for _, file := range glob(t, record, "values", "*") {
-			profile := string(read(t, file))
-			fresh := chart.Render(t, profile, chart.Below(shepherdImage))
+			profile, below := string(read(t, file)), shepherdImage
+			if filepath.Base(file) == "values-kind.yaml" {
+				below = string(read(t, record, "values/values-prod.yaml"))
+			}
+			fresh := chart.Render(t, profile, chart.Below(below))
 
 			stored := *chart.Loaded(t)
 			stored.Values = chart.Values(t, string(read(t, record, "defaults.yaml")))
-			config := chart.Merge(chart.Values(t, shepherdImage), chart.Values(t, profile))
+			config := chart.Merge(chart.Values(t, below), chart.Values(t, profile))
 			values, err := chartutil.ToRenderValues(&stored, config, chartutil.ReleaseOptions{Name: chart.Release, Namespace: chart.Namespace, IsUpgrade: true}, chartutil.DefaultCapabilities)
 			require.NoError(t, err, file)
 			files, err := engine.Render(&stored, values)
