@@ -61,10 +61,11 @@ type taker struct {
 	began   time.Time
 	notes   []string
 
-	mu        sync.Mutex
-	snapshots map[string]catalog.Snapshot // by name
-	failed    map[string]string           // the error, by collection
-	streams   map[clusterapi.PeerID]int   // how many each peer has been asked for
+	mu          sync.Mutex
+	snapshots   map[string]catalog.Snapshot // by name
+	failed      map[string]string           // the error, by collection
+	failedFirst map[string]string           // the same of the first round, which is closer to the cause
+	streams     map[clusterapi.PeerID]int   // how many each peer has been asked for
 }
 
 // ErrPartial is the result of a backup that exists, and lacks the collections that could not be copied.
@@ -117,7 +118,7 @@ func (t *taker) take(ctx context.Context) error {
 		}
 		// A partial backup cannot be continued, so a collection whose peer was away gets a second round.
 		if round == 0 {
-			clear(t.failed)
+			t.failedFirst, t.failed = t.failed, map[string]string{}
 		}
 		if sources, server, err = t.Cluster.describe(ctx, t.wanted); err != nil {
 			return err
@@ -136,7 +137,7 @@ func (t *taker) fail(collection string, err error) {
 	t.Log.Error("leaving out collection " + collection + ": " + err.Error())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.failed[collection] = err.Error()
+	t.failed[collection] = cmp.Or(t.failedFirst[collection], err.Error())
 }
 
 // failures joins the errors of collections.
