@@ -62,10 +62,10 @@ func (s schema) has(path []string) bool {
 	return !property.Deprecated && property.has(path[1:])
 }
 
-// had reports whether the value was there in an earlier version. Only the page on upgrades and the table in the chart's page speak of those.
+// had reports whether the value was there in an earlier version. Only the pages on compatibility and upgrades and the table in the chart's page speak of those.
 func (s schema) had(document, path string) bool {
 	section, key, _ := strings.Cut(path, ".")
-	return slices.Contains([]string{"docs/operations/upgrade.md", "charts/qdrant/README.md"}, document) && s.Properties[section].Properties[key].Deprecated
+	return slices.Contains([]string{"docs/compatibility.md", "docs/operations/upgrade.md", "charts/qdrant/README.md"}, document) && s.Properties[section].Properties[key].Deprecated
 }
 
 var (
