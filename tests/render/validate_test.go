@@ -91,7 +91,7 @@ var mistakes = map[string]refusal{
 		want: []string{"backup.partSize: ", "backup.store.endpoint: "}},
 	"a proxy that requests more than its limit": {values: `proxy: {resources: {requests: {memory: 1Ti}}}`, want: []string{"proxy.resources.requests.memory: "}},
 	"the reserved mode of TLS":                  {values: `tls: {mode: permissive}`, want: []string{"tls.mode: permissive is reserved"}},
-	"the former switch of TLS":                  {values: `tls: {enabled: true}`, want: []string{"tls.enabled: ", "set tls.mode=strict"}},
+	"tls.enabled, no Secret":                    {values: `tls: {enabled: true}`, want: []string{"tls.existingSecret: "}},
 	"no time for clients":                       {values: `tls: {clientDelay: 119s}`, want: []string{"tls.clientDelay: "}},
 	"an autoscaler for fewer pods than run": {values: `autoscaling: {enabled: true, maxReplicas: 4}`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 5)},
 		want: []string{"autoscaling.maxReplicas: 5 pods run, and the autoscaler would remove those above 4 at once", "; set autoscaling.maxReplicas=5, or remove peers first"}},
