@@ -375,7 +375,7 @@ func TestGracePeriod(t *testing.T) {
 		assert.Equal(t, &c.want, podSpec(t, chart.Render(t, c.values)).TerminationGracePeriodSeconds)
 	})
 	refuses(t, map[string]refusal{
-		"a wait in two units": {values: withShepherd + `rollout: {maxWait: 1m30s}`, want: []string{"'/rollout/maxWait'", "1m30s"}},
+		"a wait in words": {values: withShepherd + `rollout: {maxWait: 1minute}`, want: []string{"'/rollout/maxWait'", "1minute"}},
 	})
 }
 

@@ -91,28 +91,28 @@ func TestEstimateMemory(t *testing.T) {
 		missing []string
 	}{
 		"plain": {nil, []part{
-			{"vectors", 3_072_000_000, "cached"}, {"vectors, graph", 140_800_000, "cached"}, {"ids", 32_000_000, "pinned"},
+			{"vectors", 3_072_000_000, "cached", false}, {"vectors, graph", 140_800_000, "cached", false}, {"ids", 32_000_000, "pinned", false},
 		}, 3_244_800_000, nil},
 		"int8 in memory, vectors and graph on disk": {func(i *qdrant.CollectionInfo) {
 			placement.Set(vectors(i), qdrant.Memory_Cold)
 			placement.Set(i.GetConfig().GetHnswConfig(), qdrant.Memory_Cold)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(placement.Set(&qdrant.ScalarQuantization{}, qdrant.Memory_Pinned))
 		}, []part{
-			{"vectors", 3_072_000_000, "cold"}, {"vectors, quantized", 768_000_000, "pinned"}, {"vectors, graph", 140_800_000, "cold"}, {"ids", 32_000_000, "pinned"},
+			{"vectors", 3_072_000_000, "cold", true}, {"vectors, quantized", 768_000_000, "pinned", false}, {"vectors, graph", 140_800_000, "cold", true}, {"ids", 32_000_000, "pinned", false},
 		}, 800_000_000, nil},
 		"the same as 1.18 says it": {func(i *qdrant.CollectionInfo) {
 			placement.Flag(vectors(i), true)
 			placement.Flag(i.GetConfig().GetHnswConfig(), true)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(placement.Flag(&qdrant.ScalarQuantization{}, true))
 		}, []part{
-			{"vectors", 3_072_000_000, "cold"}, {"vectors, quantized", 768_000_000, "pinned"}, {"vectors, graph", 140_800_000, "cold"}, {"ids", 32_000_000, "pinned"},
+			{"vectors", 3_072_000_000, "cold", true}, {"vectors, quantized", 768_000_000, "pinned", false}, {"vectors, graph", 140_800_000, "cold", true}, {"ids", 32_000_000, "pinned", false},
 		}, 800_000_000, nil},
 		"a graph of its own, int8 as the vectors": {func(i *qdrant.CollectionInfo) {
 			placement.Set(vectors(i), qdrant.Memory_Cold)
 			vectors(i).HnswConfig = placement.Set(&qdrant.HnswConfigDiff{M: qdrant.PtrOf(uint64(8))}, qdrant.Memory_Pinned)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(&qdrant.ScalarQuantization{})
 		}, []part{
-			{"vectors", 3_072_000_000, "cold"}, {"vectors, quantized", 768_000_000, "cold"}, {"vectors, graph", 70_400_000, "pinned"}, {"ids", 32_000_000, "pinned"},
+			{"vectors", 3_072_000_000, "cold", true}, {"vectors, quantized", 768_000_000, "cold", true}, {"vectors, graph", 70_400_000, "pinned", false}, {"ids", 32_000_000, "pinned", false},
 		}, 102_400_000, nil},
 		"named, of other kinds": {func(i *qdrant.CollectionInfo) {
 			i.Config.Params.VectorsConfig = qdrant.NewVectorsConfigMap(map[string]*qdrant.VectorParams{
@@ -123,7 +123,7 @@ func TestEstimateMemory(t *testing.T) {
 			i.Config.Params.SparseVectorsConfig = qdrant.NewSparseVectorsConfig(map[string]*qdrant.SparseVectorParams{"s": {}})
 			i.Config.Params.Payload = nil
 			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"lang": {}}
-		}, []part{{"vectors a", 2_048_000_000, "cached"}, {"vectors a, quantized", 128_000_000, "pinned"}, {"ids", 32_000_000, "pinned"}}, 2_208_000_000,
+		}, []part{{"vectors a", 2_048_000_000, "cached", false}, {"vectors a, quantized", 128_000_000, "pinned", false}, {"ids", 32_000_000, "pinned", false}}, 2_208_000_000,
 			[]string{"vectors b (multi-vectors: their number is not known)", "sparse vectors", "payload indexes", "payload, which is in memory"}},
 	} {
 		got := estimateMemory(collection(c.change), 2)
