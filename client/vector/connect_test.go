@@ -70,7 +70,7 @@ func TestConfigIsCheckedBeforeTheNetwork(t *testing.T) {
 		"Retry.Budget is -1":                              {Retry: Retry{Budget: -1}},
 		"Consistency: -4 is neither":                      {Consistency: -4},
 		"Ordering: 4 is not a known ordering":             {Ordering: 4},
-		"APIKey has a space, a line break or another unprintable character at position 3 of 4": {APIKey: "key\n"},
+		"APIKey has a space, a line break or another unprintable character at position 3 of 5": {APIKey: "key\ns"},
 	} {
 		if c.Target == "" && want != "connecting to the database: the target is empty" {
 			c.Target = "q"
@@ -438,7 +438,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 
 	n := newNetworkOf("1.15.4", three...)
 	_, err = n.try(t.Context(), Config{})
-	assert.EqualError(t, err, "connecting to dns:///q-qdrant-clients:6334: the server has version 1.15.4, but this package needs 1.17 or later")
+	assert.EqualError(t, err, "connecting to dns:///q-qdrant-clients:6334: the server has version 1.15.4, but this package needs 1.16 or later")
 	n.close()
 	goleak.VerifyNone(t, before)
 
