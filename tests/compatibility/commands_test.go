@@ -39,11 +39,11 @@ func TestCommands(t *testing.T) {
 		})
 		t.Run("checkpoints", func(t *testing.T) {
 			shell := begin(t)
-			// A load continues only if the collection has the first and the last row of its checkpoint.
-			shell("sed -n '1p;20p' rows.jsonl >ends.jsonl; vector load ends.jsonl --collection loaded")
+			shell("head -n 20 rows.jsonl >first.jsonl; vector load first.jsonl --collection loaded")
 			// Git does not keep the time of a file.
-			shell("vector load rows.jsonl --collection loaded --continue; vector export loaded rest.jsonl")
-			assert.Equal(t, "12", strings.TrimSpace(shell("wc -l <rest.jsonl")), "the checkpoint is at 20 of 30 rows")
+			assert.Contains(t, shell("vector load rows.jsonl --collection loaded --continue 2>&1"), "continuing at row 20")
+			shell("vector export loaded all.jsonl")
+			assert.Equal(t, "30", strings.TrimSpace(shell("wc -l <all.jsonl")))
 			shell("vector load rows.jsonl --collection rows --distance dot; vector export rows whole.jsonl")
 			for _, file := range []string{"unversioned.jsonl", "version-2.jsonl"} {
 				assert.Contains(t, shell("vector export rows "+file+" 2>&1; cmp whole.jsonl "+file), "continuing")
