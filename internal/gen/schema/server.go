@@ -92,7 +92,7 @@ func serverConfig() *node {
 		section := root.at(path)
 		section.PatternProperties = map[string]*node{}
 		for list, schema := range map[string]*node{
-			names.booleans: {Type: scalar, Pattern: `^([01]|[Tt]rue|TRUE|[Ff]alse|FALSE|[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$`},
+			names.booleans: {Type: scalar, Pattern: `^([01]|true|True|TRUE|false|False|FALSE|[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$`},
 			names.numbers:  {Type: scalar, Pattern: `^[0-9]+(\.[0-9]+)?$`, Minimum: "0"},
 			names.positive: {Type: scalar, Pattern: `^[1-9][0-9]*$`, Minimum: "1"},
 		} {
