@@ -133,7 +133,7 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 			})
 			assert.GreaterOrEqual(t, time.Since(begin), waited)
 			assert.Equal(t, most, replicas(record))
-			wish, err := shepherdkube.New(suite, account{deployment: d}.names()).ReadAutoscaler().Wish(t.Context())
+			wish, err := shepherdkube.New(suite, account{deployment: d}.names()).ReadAutoscaler().DesiredReplicas(t.Context())
 			require.NoError(t, err)
 			assert.Equal(t, 8, wish, "tend reads what it wants")
 		}},

@@ -95,7 +95,7 @@ func needsOfTend(d *deployment) []need {
 
 // needsOfTendWithAutoscaler adds what autoscaling.enabled does.
 func needsOfTendWithAutoscaler(d *deployment) []need {
-	return append(needsOfTend(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.Wish"})
+	return append(needsOfTend(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.DesiredReplicas"})
 }
 
 func allClaims(d *deployment) []string {
@@ -195,8 +195,8 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 		_, err := c.ReadNodes().Pods(ctx)
 		return err
 	},
-	"kube.Client.Wish": func(ctx context.Context, c caller) error {
-		_, err := c.ReadAutoscaler().Wish(ctx)
+	"kube.Client.DesiredReplicas": func(ctx context.Context, c caller) error {
+		_, err := c.ReadAutoscaler().DesiredReplicas(ctx)
 		return err
 	},
 	"kube.Client.Watch": func(ctx context.Context, c caller) error {

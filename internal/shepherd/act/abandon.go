@@ -15,7 +15,7 @@ import (
 // peer creates an empty one and never ends), takes a snapshot of it, and recovers from that snapshot. The first
 // recovery ends the transfer, which makes the replica Dead. The second makes it Active and the lost replica Dead; a
 // later plan drops that one. After an interruption, completed steps are not repeated.
-func (a *Actor) abandon(ctx context.Context, p topology.Picture, m plan.Move) error {
+func (a *Actor) abandon(ctx context.Context, p topology.ClusterState, m plan.Move) error {
 	if err := stillLost(p, m); err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (a *Actor) abandon(ctx context.Context, p topology.Picture, m plan.Move) er
 
 // stillLost returns an error if a recovery would overwrite a copy that is or may be good: with priority "snapshot" it
 // makes all other replicas Dead.
-func stillLost(p topology.Picture, m plan.Move) error {
+func stillLost(p topology.ClusterState, m plan.Move) error {
 	shard, known := p.Shard(m.Shard.Collection, m.Shard.Shard)
 	if !known {
 		return errors.New("no peer knows the shard")

@@ -56,7 +56,7 @@ type Actor struct {
 	// Method is the method of shard transfers; if it is empty, MethodOf chooses.
 	Method string
 	// Look returns a new picture, for changes that must not depend on the picture of the plan.
-	Look func(context.Context) topology.Picture
+	Look func(context.Context) topology.ClusterState
 	// Allowed is called right before each change and returns an error to prevent it, for example after the leader's
 	// Lease is lost.
 	Allowed func(context.Context) error
@@ -64,7 +64,7 @@ type Actor struct {
 
 // Begin starts a move. A nil error means that the cluster has accepted the move, not that it is done. ErrNotYet is
 // not a failure.
-func (a *Actor) Begin(ctx context.Context, p topology.Picture, m plan.Move) error {
+func (a *Actor) Begin(ctx context.Context, p topology.ClusterState, m plan.Move) error {
 	act := m.String()
 	if m.Kind == plan.Abandon {
 		if err := a.abandon(ctx, p, m); err != nil {
@@ -92,7 +92,7 @@ func (a *Actor) Begin(ctx context.Context, p topology.Picture, m plan.Move) erro
 
 // Possible leaves out the moves that the cluster would still refuse because a shard needs a peer that is no member. They
 // must not take the place of the moves that they wait for: drops begin one at a time.
-func Possible(p topology.Picture, moves []plan.Move) []plan.Move {
+func Possible(p topology.ClusterState, moves []plan.Move) []plan.Move {
 	waits := map[clusterapi.PeerID]bool{}
 	for _, m := range p.Members {
 		waits[m.ID] = m.Unlisted && needed(p, m.ID) != ""
@@ -102,7 +102,7 @@ func Possible(p topology.Picture, moves []plan.Move) []plan.Move {
 
 // needed returns which shard has no Active copy without the peer, or "". The replicas of a peer that is no member can
 // be dropped only all together.
-func needed(p topology.Picture, id clusterapi.PeerID) string {
+func needed(p topology.ClusterState, id clusterapi.PeerID) string {
 	for _, r := range p.Replicas(id) {
 		if shard, _ := p.Shard(r.Collection, r.Shard); !p.WholeWithout(shard, id) {
 			return fmt.Sprintf("shard %s/%d has no other Active copy yet", r.Collection, r.Shard)
@@ -139,7 +139,7 @@ func passing(err error) error {
 }
 
 // Abort ends a transfer that cannot end by itself. The source keeps its replica.
-func (a *Actor) Abort(ctx context.Context, p topology.Picture, shard plan.ShardName, from, to clusterapi.PeerID) error {
+func (a *Actor) Abort(ctx context.Context, p topology.ClusterState, shard plan.ShardName, from, to clusterapi.PeerID) error {
 	act := fmt.Sprintf("aborting the transfer of shard %s from peer %d to peer %d", shard, from, to)
 	asked, err := Spokesman(p, plan.Move{})
 	if err != nil {
@@ -165,7 +165,7 @@ func (a *Actor) RecoverState(ctx context.Context, peer topology.Member) error {
 }
 
 // SetQuotas sets the quotas of all servers. None may be older than 1.19.
-func (a *Actor) SetQuotas(ctx context.Context, p topology.Picture, quotas clusterapi.Quotas) error {
+func (a *Actor) SetQuotas(ctx context.Context, p topology.ClusterState, quotas clusterapi.Quotas) error {
 	asked, err := Spokesman(p, plan.Move{})
 	if err != nil {
 		return fmt.Errorf("setting the quotas: %w", err)
@@ -190,7 +190,7 @@ func (a *Actor) change(ctx context.Context, timeout time.Duration, call func(con
 
 // Spokesman returns the member to send a move to: the leader if it answers, because other peers cannot commit without
 // it, otherwise the first member that answers. It never returns the peer that the move removes.
-func Spokesman(p topology.Picture, m plan.Move) (topology.Member, error) {
+func Spokesman(p topology.ClusterState, m plan.Move) (topology.Member, error) {
 	var found []topology.Member
 	for _, member := range p.Members {
 		removed := m.Kind == plan.RemovePeer && member.ID == m.From

@@ -22,16 +22,16 @@ import (
 func actor(c *qdranttest.Cluster) *act.Actor {
 	return &act.Actor{
 		Cluster: func(m topology.Member) act.Cluster { return clusterapi.New(c.Server(m.Ordinal).URL(), "") },
-		Look:    func(ctx context.Context) topology.Picture { return observe(ctx, c) },
+		Look:    func(ctx context.Context) topology.ClusterState { return observe(ctx, c) },
 	}
 }
 
-func look(t *testing.T, c *qdranttest.Cluster) topology.Picture {
+func look(t *testing.T, c *qdranttest.Cluster) topology.ClusterState {
 	t.Helper()
 	return observe(t.Context(), c)
 }
 
-func observe(ctx context.Context, c *qdranttest.Cluster) topology.Picture {
+func observe(ctx context.Context, c *qdranttest.Cluster) topology.ClusterState {
 	var targets []topology.Target
 	for _, s := range c.Servers() {
 		targets = append(targets, topology.Target{Pod: s.Name(), Ordinal: s.Ordinal(), Reader: clusterapi.New(s.URL(), "")})
@@ -134,7 +134,7 @@ func TestBegin(t *testing.T) {
 	})
 	t.Run("with nobody there", func(t *testing.T) {
 		t.Parallel()
-		err := (&act.Actor{}).Begin(t.Context(), topology.Picture{}, plan.Move{Kind: plan.RemovePeer, From: 1})
+		err := (&act.Actor{}).Begin(t.Context(), topology.ClusterState{}, plan.Move{Kind: plan.RemovePeer, From: 1})
 		assert.ErrorContains(t, err, "no peer of the cluster answers")
 	})
 }
@@ -196,7 +196,7 @@ func TestAbandon(t *testing.T) {
 			m := plan.Move{Kind: plan.Abandon, Shard: zero, From: id(c, 2), To: id(c, 0), Overwrites: test.overwrites}
 			c.Server(2).Stop()
 			a := actor(c)
-			a.Look = func(ctx context.Context) topology.Picture {
+			a.Look = func(ctx context.Context) topology.ClusterState {
 				p := observe(ctx, c)
 				p.Collections[0].Shards[0].Replicas[1].State = test.state
 				return p
@@ -232,7 +232,7 @@ func TestAbandon(t *testing.T) {
 		a := actor(c)
 		require.ErrorIs(t, a.Begin(t.Context(), look(t, c), m), act.ErrNotYet)
 		p, looks := look(t, c), 0
-		a.Look = func(ctx context.Context) topology.Picture {
+		a.Look = func(ctx context.Context) topology.ClusterState {
 			if looks++; looks == 2 {
 				assert.NoError(t, c.Server(2).Start())
 			}

@@ -16,7 +16,7 @@ const snapshotFrom = 64 << 20
 //
 // A snapshot carries the index along, but lacks the deletes that have hit a segment under optimization. Streamed records
 // are right. Onto an existing replica, the server writes only those that differ, and deletes the others.
-func (a *Actor) MethodOf(ctx context.Context, p topology.Picture, m plan.Move) string {
+func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Move) string {
 	switch {
 	case !transfers(m.Kind):
 		return ""

@@ -44,7 +44,7 @@ func TestMethodOf(t *testing.T) {
 	} {
 		source := withStatus{status: clusterapi.ReplicaStatus{Status: c.status, Queue: clusterapi.UpdateQueue{Length: c.queued, Applied: new(uint64)}}}
 		a := Actor{Method: c.set, Cluster: func(topology.Member) Cluster { return source }}
-		assert.Equal(t, c.want, a.MethodOf(t.Context(), topology.Picture{}, c.move), name)
+		assert.Equal(t, c.want, a.MethodOf(t.Context(), topology.ClusterState{}, c.move), name)
 	}
 }
 

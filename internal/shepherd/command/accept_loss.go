@@ -89,7 +89,7 @@ type shardLoss struct {
 
 // makeLoss returns what giving up the shard loses. It returns an error if there is nothing to give up, or if the
 // cluster cannot tell.
-func makeLoss(p topology.Picture, name plan.ShardName) (shardLoss, error) {
+func makeLoss(p topology.ClusterState, name plan.ShardName) (shardLoss, error) {
 	l := shardLoss{name: name}
 	if ok, why := p.Quorum(); !ok {
 		return l, fmt.Errorf("looking at shard %s: %s; a majority of the peers must answer before you can give up a shard", name, why)
@@ -114,7 +114,7 @@ func makeLoss(p topology.Picture, name plan.ShardName) (shardLoss, error) {
 }
 
 // condition says what is known of a copy.
-func condition(p topology.Picture, r topology.Replica) string {
+func condition(p topology.ClusterState, r topology.Replica) string {
 	member, _ := p.Member(r.Peer)
 	switch {
 	case !member.Answers:

@@ -144,7 +144,7 @@ func (s *settings) judgeCluster(ctx context.Context, peers *peers) []finding {
 }
 
 // observe asks the required peers, and then further peers that they list.
-func (s *settings) observe(ctx context.Context, peers *peers) topology.Picture {
+func (s *settings) observe(ctx context.Context, peers *peers) topology.ClusterState {
 	names := s.names()
 	var targets []topology.Target
 	for ordinal := range s.replicas {
@@ -164,7 +164,7 @@ func (s *settings) observe(ctx context.Context, peers *peers) topology.Picture {
 }
 
 // judge returns the findings for each peer and for the cluster.
-func judge(replicas int, pod func(int) string, p topology.Picture) []finding {
+func judge(replicas int, pod func(int) string, p topology.ClusterState) []finding {
 	var findings []finding
 	fail := func(format string, args ...any) {
 		findings = append(findings, finding{false, fmt.Sprintf(format, args...)})

@@ -20,8 +20,8 @@ type look struct {
 	names    kube.Names
 	client   *kube.Client
 	peers    *peers
-	facts    tend.Facts
-	picture  topology.Picture
+	facts    tend.Snapshot
+	picture  topology.ClusterState
 	settings tend.Settings
 }
 

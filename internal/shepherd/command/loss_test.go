@@ -13,7 +13,7 @@ import (
 
 func TestAShardWithoutReplicasCannotBeGivenUp(t *testing.T) {
 	t.Parallel()
-	p := topology.Picture{
+	p := topology.ClusterState{
 		Members: []topology.Member{{
 			ID: 1, KnownBy: 1, Answers: true, Working: true, Raft: clusterapi.Raft{Leader: 1, Term: 1, IsVoter: true}, Peers: []clusterapi.Peer{{ID: 1}},
 		}},
@@ -40,7 +40,7 @@ func TestWhatIsSaidOfEachCopy(t *testing.T) {
 		{topology.Replica{State: clusterapi.Dead, Points: 7}, "which answers and has 7 points in state Dead", false},
 	} {
 		test.replica.Peer = 1
-		p := topology.Picture{
+		p := topology.ClusterState{
 			Members:     []topology.Member{member},
 			Collections: []topology.Collection{{Name: "c", ReplicationFactor: 1, Shards: []topology.Shard{{Agreed: true, Replicas: []topology.Replica{test.replica}}}}},
 		}

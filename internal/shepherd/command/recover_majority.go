@@ -79,7 +79,7 @@ type rescue struct {
 }
 
 // makeRescue returns what going on with the peer of a pod means, or why it must not be done.
-func makeRescue(f tend.Facts, p topology.Picture, pod string, lostPods []string) (rescue, error) {
+func makeRescue(f tend.Snapshot, p topology.ClusterState, pod string, lostPods []string) (rescue, error) {
 	var r rescue
 	refuse := func(format string, args ...any) (rescue, error) {
 		return rescue{}, fmt.Errorf("recovering with %s: "+format, append([]any{pod}, args...)...)
@@ -125,7 +125,7 @@ func makeRescue(f tend.Facts, p topology.Picture, pod string, lostPods []string)
 }
 
 // expected returns why a peer that does not answer may come back with its data, or "".
-func expected(f tend.Facts, m topology.Member, lostPods []string) string {
+func expected(f tend.Snapshot, m topology.Member, lostPods []string) string {
 	if slices.Contains(lostPods, m.Pod) || f.VolumeLost(m) {
 		return ""
 	}
@@ -146,7 +146,7 @@ func expected(f tend.Facts, m topology.Member, lostPods []string) string {
 }
 
 // weigh sorts the shards into those that the survivor has and those that are gone.
-func (r *rescue) weigh(p topology.Picture) {
+func (r *rescue) weigh(p topology.ClusterState) {
 	for _, c := range p.Collections {
 		kept, points := 0, 0
 		for _, s := range c.Shards {

@@ -99,9 +99,9 @@ func cancelReplacement(ctx context.Context, s *settings, seen look) error {
 		return errors.New(seen.facts.NoState)
 	case r == nil:
 		return s.printf("No peer is being replaced.\n")
-	case !r.Cancelable(seen.facts):
+	case !seen.facts.Cancelable(*r):
 		return fmt.Errorf("it is too late to cancel: peer %d has left the cluster, and the claims of %s are being deleted", r.Peer, r.Pod)
-	case r.Unattended && !seen.facts.StatefulSet.Paused && !r.ClaimsGone(seen.facts):
+	case r.Unattended && !seen.facts.StatefulSet.Paused && !seen.facts.ClaimsGone(*r):
 		return fmt.Errorf("shepherd replaces peer %d because its node is lost, and would begin again: pause shepherd first", r.Peer)
 	}
 	if err := seen.client.UpdateState(ctx, r.Forget); err != nil {
@@ -120,7 +120,7 @@ func followReplacement(ctx context.Context, s *settings, r tend.Replacement) err
 			return replacementProgress(seen, r), false, nil
 		}
 		for _, m := range seen.picture.ByPod(r.Pod) {
-			if m.ID != r.Peer && seen.picture.Joined(m.ID) && r.ClaimsGone(seen.facts) {
+			if m.ID != r.Peer && seen.picture.Joined(m.ID) && seen.facts.ClaimsGone(r) {
 				return fmt.Sprintf("Replaced: %s has joined on new volumes. Shepherd now spreads the shards; `shepherd status` shows that.", m), true, nil
 			}
 		}

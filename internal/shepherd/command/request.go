@@ -58,7 +58,7 @@ func (s *settings) followRequest(ctx context.Context, judge func(look) (line str
 }
 
 // obstacles returns a line for each reason for which a request may not go on. Each begins with a line break.
-func obstacles(o tend.Outlook) string {
+func obstacles(o tend.Decision) string {
 	text := ""
 	if o.Held != "" {
 		text += "\n! " + o.Held

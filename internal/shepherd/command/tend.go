@@ -65,7 +65,7 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	leads := promauto.With(registry).NewGauge(prometheus.GaugeOpts{Name: "shepherd_leader", Help: "1 while this tend holds the leader's Lease."})
 	group, running := errgroup.WithContext(ctx)
-	pulse := &tend.Pulse{}
+	pulse := &tend.Heartbeat{}
 	group.Go(func() error { return serveMetrics(running, s.metricsListen, registry, pulse.Err) })
 	group.Go(func() error {
 		s.createLeases(running, client)
@@ -117,7 +117,7 @@ func (s *settings) reconcileLeases(ctx context.Context, client *kube.Client) err
 }
 
 // tend runs as the leader until its context ends, which happens when the Lease is lost.
-func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
+func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Heartbeat) error {
 	cache, err := client.Watch(ctx)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 		Interval:   s.interval,
 		Confirm:    s.confirm,
 		Registerer: registry,
-		Pulse:      pulse,
+		Heartbeat:  pulse,
 		Log:        s.log,
 	})
 }

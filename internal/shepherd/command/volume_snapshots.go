@@ -155,7 +155,7 @@ func takeSnapshots(ctx context.Context, s *settings, o volumesnapshot.TakeOption
 		return "", err
 	}
 	o.Log = s.log
-	o.Look = func(ctx context.Context, pods int) topology.Picture {
+	o.Look = func(ctx context.Context, pods int) topology.ClusterState {
 		targets := make([]topology.Target, pods)
 		for ordinal := range targets {
 			pod := client.Names.Pod(ordinal)

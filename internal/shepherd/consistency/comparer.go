@@ -98,7 +98,7 @@ func New(settings Settings, log *slog.Logger, registerer prometheus.Registerer) 
 
 // Observation is one observation of tend.
 type Observation struct {
-	Picture topology.Picture
+	Cluster topology.ClusterState
 	// Began is a time before the peers were asked.
 	Began time.Time
 	// Reader returns the client of a live peer.
@@ -110,7 +110,7 @@ type Observation struct {
 // Reconcile returns the state after an observation, with the results of the jobs that have ended, and begins the next
 // jobs. They run until the context ends.
 func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State {
-	p := o.Picture
+	p := o.Cluster
 	s = s.observe(p, c.settings.Repair)
 	for l := range lanes {
 		switch r := c.runs[l]; {
@@ -153,7 +153,7 @@ func (r *run) endedBefore(t time.Time) bool {
 }
 
 func (c *Comparer) next(l lane, s State, o Observation) (job, bool) {
-	p := o.Picture
+	p := o.Cluster
 	if l == walk {
 		return c.nextOfWalk(s, o)
 	}
@@ -180,7 +180,7 @@ func (c *Comparer) nextOfWalk(s State, o Observation) (job, bool) {
 		return job{}, false
 	}
 	var shards []plan.ShardName
-	for _, collection := range o.Picture.Collections {
+	for _, collection := range o.Cluster.Collections {
 		for _, shard := range collection.Shards {
 			if len(shard.Replicas) > 1 && !collection.Resharding {
 				shards = append(shards, plan.ShardName{Collection: collection.Name, Shard: shard.ID})
@@ -190,7 +190,7 @@ func (c *Comparer) nextOfWalk(s State, o Observation) (job, bool) {
 	differing := s.Differing()
 	for range shards {
 		c.position++
-		if j := jobOf(o.Picture, shards[c.position%len(shards)]); j.possible(o.Picture) && !differing[j.shard] && !s.transferred(j.shard) {
+		if j := jobOf(o.Cluster, shards[c.position%len(shards)]); j.possible(o.Cluster) && !differing[j.shard] && !s.transferred(j.shard) {
 			return j, true
 		}
 	}

@@ -30,7 +30,7 @@ type result struct {
 }
 
 // jobOf returns the comparison of all replicas of a shard.
-func jobOf(p topology.Picture, name plan.ShardName) job {
+func jobOf(p topology.ClusterState, name plan.ShardName) job {
 	j := job{shard: name}
 	shard, _ := p.Shard(name.Collection, name.Shard)
 	for _, r := range shard.Replicas {
@@ -40,7 +40,7 @@ func jobOf(p topology.Picture, name plan.ShardName) job {
 }
 
 // job compares a receiver with its source alone: what the source differs in from others is not caused by the transfer.
-func (t Transfer) job(p topology.Picture) job {
+func (t Transfer) job(p topology.ClusterState) job {
 	j := jobOf(p, t.Shard)
 	if j.to, j.since = t.To, t.Since; t.From != 0 {
 		j.peers = []clusterapi.PeerID{t.From, t.To}
@@ -49,7 +49,7 @@ func (t Transfer) job(p topology.Picture) job {
 }
 
 // possible reports whether the replicas are Active on live peers.
-func (j job) possible(p topology.Picture) bool {
+func (j job) possible(p topology.ClusterState) bool {
 	shard, _ := p.Shard(j.shard.Collection, j.shard.Shard)
 	return len(j.peers) > 1 && !slices.ContainsFunc(j.peers, func(id clusterapi.PeerID) bool {
 		r, _ := shard.On(id)
@@ -58,7 +58,7 @@ func (j job) possible(p topology.Picture) bool {
 }
 
 // obsolete reports whether the result of a job would say nothing. A peer that misses an observation does not make it so.
-func (s State) obsolete(p topology.Picture, j job) bool {
+func (s State) obsolete(p topology.ClusterState, j job) bool {
 	shard, known := p.Shard(j.shard.Collection, j.shard.Shard)
 	if quorum, _ := p.Quorum(); !known {
 		return quorum
@@ -77,7 +77,7 @@ func (s State) transferred(shard plan.ShardName) bool {
 }
 
 // conclude records the result of a job that is not obsolete.
-func (s State) conclude(p topology.Picture, j job, r result, repair bool) State {
+func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) State {
 	s = s.clone()
 	i := s.index(j.shard, j.to)
 	var t Transfer

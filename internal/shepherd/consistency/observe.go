@@ -13,7 +13,7 @@ import (
 const requestedFor = time.Minute
 
 // Begin records a transfer before it is requested, so that the next tend finishes it.
-func (s State) Begin(p topology.Picture, m plan.Move) State {
+func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	source, _ := p.Member(m.From)
 	t := Transfer{
 		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
@@ -34,7 +34,7 @@ func (s State) Begin(p topology.Picture, m plan.Move) State {
 }
 
 // observe follows the transfers through a picture. repair says whether tend may repair replicas.
-func (s State) observe(p topology.Picture, repair bool) State {
+func (s State) observe(p topology.ClusterState, repair bool) State {
 	// Only a quorum can tell that something is gone.
 	quorum, _ := p.Quorum()
 	var next State
@@ -60,7 +60,7 @@ func (s State) observe(p topology.Picture, repair bool) State {
 }
 
 // withRecoveries adds the replicas that the server or somebody else recovers.
-func (s State) withRecoveries(p topology.Picture) State {
+func (s State) withRecoveries(p topology.ClusterState) State {
 	s = s.clone()
 	for _, c := range p.Collections {
 		for _, shard := range c.Shards {
@@ -96,7 +96,7 @@ func outdated(r topology.Replica) bool {
 	}
 }
 
-func (t Transfer) observe(p topology.Picture, shard topology.Shard, repair bool) Transfer {
+func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, repair bool) Transfer {
 	before := t.Stage
 	t = t.observeSource(p, shard)
 	receiver, _ := shard.On(t.To)
@@ -126,7 +126,7 @@ func (t Transfer) observe(p topology.Picture, shard topology.Shard, repair bool)
 	return t
 }
 
-func (t Transfer) observeSource(p topology.Picture, shard topology.Shard) Transfer {
+func (t Transfer) observeSource(p topology.ClusterState, shard topology.Shard) Transfer {
 	member, _ := p.Member(t.From)
 	switch source, there := shard.On(t.From); {
 	case t.From == 0:
@@ -144,7 +144,7 @@ func (t Transfer) repairable() bool { return t.From != 0 && t.Method != "" && !t
 
 // Recovering reports whether the server is about to recover a replica, or tries a WAL delta. The snapshot that it falls
 // back to may take only a second, and tend has to see it.
-func (s State) Recovering(p topology.Picture) bool {
+func (s State) Recovering(p topology.ClusterState) bool {
 	return slices.ContainsFunc(s.Transfers, func(t Transfer) bool {
 		receiver, _ := p.Member(t.To)
 		return t.Stage == plan.Copying && t.Method == "" && min(p.At.Sub(t.Since), p.At.Sub(receiver.Started)) < recoveringFor

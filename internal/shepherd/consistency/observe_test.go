@@ -18,9 +18,9 @@ var words = plan.ShardName{Collection: "words"}
 
 // picture has a shard on the peers 1 and 2, from a text such as "Active Recovery snapshot": their states, and the method of a
 // transfer from the first to the second, or "restarted" for another process of the first.
-func picture(text string) topology.Picture {
+func picture(text string) topology.ClusterState {
 	fields := append(strings.Fields(text), "")
-	var p topology.Picture
+	var p topology.ClusterState
 	shard := topology.Shard{Agreed: true}
 	for i, id := range []clusterapi.PeerID{1, 2} {
 		p.Members = append(p.Members, topology.Member{ID: id, KnownBy: 2, Answers: true, Working: true, Started: time.Unix(1, 0), Raft: clusterapi.Raft{Leader: 1, IsVoter: true}})

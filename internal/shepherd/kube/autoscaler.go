@@ -22,12 +22,12 @@ func (c *Client) ReadAutoscaler() *Client {
 // asked for.
 var refusedScale = regexp.MustCompile(`cannot scale down to (\d+) now`)
 
-// Wish returns the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
+// DesiredReplicas returns the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
 //
 // The number is in no field: desiredReplicas of the status stays at the present number until the API server has
 // accepted another one. What the autoscaler keeps of a refusal is its text, in the condition AbleToScale, until it
 // tries again 15 seconds later (pkg/controller/podautoscaler/horizontal.go).
-func (c *Client) Wish(ctx context.Context) (int, error) {
+func (c *Client) DesiredReplicas(ctx context.Context) (int, error) {
 	if !c.readAutoscaler {
 		return 0, nil
 	}

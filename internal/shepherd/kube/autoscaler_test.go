@@ -38,10 +38,10 @@ func TestWish(t *testing.T) {
 					{Type: autoscalingv2.AbleToScale, Status: test.status, Message: test.message},
 				}},
 			})
-			wish, err := New(api, names).ReadAutoscaler().Wish(t.Context())
+			wish, err := New(api, names).ReadAutoscaler().DesiredReplicas(t.Context())
 			require.NoError(t, err)
 			assert.Equal(t, test.want, wish)
-			wish, err = New(api, names).Wish(t.Context())
+			wish, err = New(api, names).DesiredReplicas(t.Context())
 			require.NoError(t, err)
 			assert.Zero(t, wish, "it is not read unless it must be")
 		})
@@ -49,11 +49,11 @@ func TestWish(t *testing.T) {
 	t.Run("there is none, or it cannot be read", func(t *testing.T) {
 		t.Parallel()
 		api := fake.NewClientset()
-		wish, err := New(api, names).ReadAutoscaler().Wish(t.Context())
+		wish, err := New(api, names).ReadAutoscaler().DesiredReplicas(t.Context())
 		require.NoError(t, err)
 		assert.Zero(t, wish)
 		api.PrependReactor("get", "horizontalpodautoscalers", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, errors.New("no rule") })
-		_, err = New(api, names).ReadAutoscaler().Wish(t.Context())
+		_, err = New(api, names).ReadAutoscaler().DesiredReplicas(t.Context())
 		require.ErrorContains(t, err, "reading the autoscaler q: no rule")
 	})
 }

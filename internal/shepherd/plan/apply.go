@@ -8,7 +8,7 @@ import (
 )
 
 // apply changes the picture to the state after a successful move.
-func apply(p *topology.Picture, m Move) {
+func apply(p *topology.ClusterState, m Move) {
 	if m.Kind == RemovePeer {
 		removePeer(p, m.From)
 		return
@@ -18,7 +18,7 @@ func apply(p *topology.Picture, m Move) {
 	}
 }
 
-func clone(p topology.Picture) topology.Picture {
+func clone(p topology.ClusterState) topology.ClusterState {
 	p.Members = slices.Clone(p.Members)
 	p.Collections = slices.Clone(p.Collections)
 	for i := range p.Collections {
@@ -100,7 +100,7 @@ func abortTransfers(s *topology.Shard, id clusterapi.PeerID) {
 
 // removePeer removes the peer from the members and from their lists. If it was the leader, the first voter that
 // answers becomes the leader.
-func removePeer(p *topology.Picture, id clusterapi.PeerID) {
+func removePeer(p *topology.ClusterState, id clusterapi.PeerID) {
 	p.Members = slices.DeleteFunc(p.Members, func(m topology.Member) bool { return m.ID == id })
 	var heir clusterapi.PeerID
 	known := map[clusterapi.PeerID]int{}

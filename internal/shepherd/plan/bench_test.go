@@ -10,8 +10,8 @@ import (
 
 // many is a cluster of many small collections of 3 shards with 2 copies each, which are on the first peers only. Plans
 // are longest for such.
-func many(n, collections, used int) (topology.Picture, Goal) {
-	var p topology.Picture
+func many(n, collections, used int) (topology.ClusterState, Goal) {
+	var p topology.ClusterState
 	w := Goal{Targets: peers(), Repair: true, Strategy: Count, Zones: map[clusterapi.PeerID]string{}}
 	for i := range clusterapi.PeerID(n) {
 		p.Members = append(p.Members, topology.Member{ID: i + 1, Answers: true})
@@ -35,7 +35,7 @@ func many(n, collections, used int) (topology.Picture, Goal) {
 
 // BenchmarkMake shows that a plan takes time in proportion to the number of shards.
 func BenchmarkMake(b *testing.B) {
-	measure := func(name string, p topology.Picture, w Goal) {
+	measure := func(name string, p topology.ClusterState, w Goal) {
 		b.Run(fmt.Sprintf("%s/%d_peers_%d_collections", name, len(p.Members), len(p.Collections)), func(b *testing.B) {
 			for b.Loop() {
 				b.ReportMetric(float64(len(Make(p, w).Moves)), "moves")

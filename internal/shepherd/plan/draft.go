@@ -12,7 +12,7 @@ import (
 // draft is an unfinished plan: the picture after the moves so far, and indexes of it.
 type draft struct {
 	goal    Goal
-	picture topology.Picture
+	picture topology.ClusterState
 	shards  []*shard
 	// lost are the lost peers of the goal that do not answer.
 	lost map[clusterapi.PeerID]bool
@@ -24,8 +24,8 @@ type draft struct {
 	// back.
 	remaining int
 	loads     loads
-	// made is the goal's Made with the copies of this plan.
-	made Made
+	// made is the goal's PendingReplacements with the copies of this plan.
+	made PendingReplacements
 	// siblings are the shards of each shard key.
 	siblings map[shardKey][]*shard
 	// arriving are the bytes on their way to each peer.
@@ -54,9 +54,9 @@ type shard struct {
 // shardKey is a shard key of a collection.
 type shardKey struct{ collection, key string }
 
-func newDraft(p topology.Picture, w Goal) *draft {
+func newDraft(p topology.ClusterState, w Goal) *draft {
 	d := &draft{goal: w, picture: clone(p), lost: map[clusterapi.PeerID]bool{}, live: map[clusterapi.PeerID]bool{}, loads: newLoads(),
-		made: w.Made.Clone(), siblings: map[shardKey][]*shard{}, arriving: map[clusterapi.PeerID]int64{}}
+		made: w.PendingReplacements.Clone(), siblings: map[shardKey][]*shard{}, arriving: map[clusterapi.PeerID]int64{}}
 	joined := map[clusterapi.PeerID]bool{}
 	for _, m := range p.Members {
 		joined[m.ID] = p.Joined(m.ID)
@@ -88,7 +88,7 @@ func newDraft(p topology.Picture, w Goal) *draft {
 }
 
 // frozen returns why a shard must not be changed, or "".
-func frozen(p topology.Picture, c topology.Collection, s topology.Shard, joined map[clusterapi.PeerID]bool) string {
+func frozen(p topology.ClusterState, c topology.Collection, s topology.Shard, joined map[clusterapi.PeerID]bool) string {
 	outside := slices.IndexFunc(s.Replicas, func(r topology.Replica) bool { return !joined[r.Peer] })
 	switch {
 	case c.Resharding:

@@ -11,10 +11,10 @@ import (
 )
 
 // requireLawful holds each move of a plan to the laws, in the picture that the moves before it lead to.
-func requireLawful(t require.TestingT, p topology.Picture, w Goal, plan Plan) {
+func requireLawful(t require.TestingT, p topology.ClusterState, w Goal, plan Plan) {
 	now := clone(p)
 	links := map[ShardName][]link{}
-	for name := range w.Made {
+	for name := range w.PendingReplacements {
 		links[name] = began(w, name)
 	}
 	coming := map[clusterapi.PeerID]int64{}
@@ -76,7 +76,7 @@ func twice(s topology.Shard) string {
 // unlawful says what is wrong with a move, in words of its own: nothing here is shared with the planner. first is the
 // picture that the plan was made from, now the one that the moves before this one lead to; links are of the shard's
 // copies.
-func unlawful(first, now topology.Picture, w Goal, m Move, links []link) string {
+func unlawful(first, now topology.ClusterState, w Goal, m Move, links []link) string {
 	able := func(id clusterapi.PeerID) bool {
 		member, known := now.Member(id)
 		return known && member.Answers && member.Working && now.Joined(id) && !w.Lost[id]
@@ -218,7 +218,7 @@ func unlawful(first, now topology.Picture, w Goal, m Move, links []link) string 
 }
 
 // leavesPlacement reports whether the target has no shard of the same key, although a peer that has one could be it.
-func leavesPlacement(now topology.Picture, w Goal, s topology.Shard, m Move, able func(clusterapi.PeerID) bool) bool {
+func leavesPlacement(now topology.ClusterState, w Goal, s topology.Shard, m Move, able func(clusterapi.PeerID) bool) bool {
 	placed := map[clusterapi.PeerID]bool{}
 	for _, c := range now.Collections {
 		for _, other := range c.Shards {
@@ -241,7 +241,7 @@ func leavesPlacement(now topology.Picture, w Goal, s topology.Shard, m Move, abl
 }
 
 // keyed reports whether the collection's shards belong to shard keys.
-func keyed(p topology.Picture, collection string) bool {
+func keyed(p topology.ClusterState, collection string) bool {
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			if c.Name == collection && s.Key != "" {
@@ -258,7 +258,7 @@ type link struct{ by, of clusterapi.PeerID }
 // began are the links of a shard's copies when the plan begins.
 func began(w Goal, name ShardName) []link {
 	var list []link
-	for by, of := range w.Made[name] {
+	for by, of := range w.PendingReplacements[name] {
 		list = append(list, link{by, of})
 	}
 	return list
@@ -316,7 +316,7 @@ func joined(links []link, a, b clusterapi.PeerID) bool {
 	return reached[b]
 }
 
-func unlawfulRemoval(now topology.Picture, w Goal, id clusterapi.PeerID) string {
+func unlawfulRemoval(now topology.ClusterState, w Goal, id clusterapi.PeerID) string {
 	member, known := now.Member(id)
 	switch {
 	case !known || !now.Joined(id):
@@ -374,7 +374,7 @@ func crowded(w Goal, s topology.Shard, m Move) int {
 }
 
 // beginning describes a move's shard in the picture that the plan was made from.
-func beginning(p topology.Picture, w Goal, m Move) string {
+func beginning(p topology.ClusterState, w Goal, m Move) string {
 	s, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
-	return fmt.Sprintf("%+v, made %v, lost %v, leaving %v, targets %v", s, w.Made[m.Shard], w.Lost, w.Leaving, w.Targets)
+	return fmt.Sprintf("%+v, made %v, lost %v, leaving %v, targets %v", s, w.PendingReplacements[m.Shard], w.Lost, w.Leaving, w.Targets)
 }

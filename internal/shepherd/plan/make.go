@@ -14,14 +14,14 @@ const passes = 10
 // Make returns a plan with the moves that lead from the picture to the goal. The same input gives the same plan. A
 // plan is valid only for its picture: the caller begins the moves that Now returns, observes the cluster again, and
 // makes a new plan. Without a quorum the plan has no moves. Of a long rebalance it has the first part.
-func Make(p topology.Picture, w Goal) Plan { return plan(p, w, mostBalancing) }
+func Make(p topology.ClusterState, w Goal) Plan { return plan(p, w, mostBalancing) }
 
 // mostBalancing bounds the moves for balance in one plan. It is several times what begins before the next plan, and
 // each such move costs a search through all shards: 7,500 of them took 15 seconds with 5,000 collections of 3 shards.
 const mostBalancing = 100
 
 // plan is Make with a bound for the moves for balance.
-func plan(p topology.Picture, w Goal, balancing int) Plan {
+func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 	if ok, why := p.Quorum(); !ok {
 		return Plan{Blocked: []Block{{Cause: NoQuorum, Reason: why}}}
 	}
@@ -53,9 +53,9 @@ const rounds = 6
 
 // Ahead plans to the end: it makes a plan, applies it to the picture, and plans again until nothing is left to do. It
 // returns all moves in order with the remaining blocks, and the resulting picture.
-func Ahead(p topology.Picture, w Goal) (Plan, topology.Picture) {
+func Ahead(p topology.ClusterState, w Goal) (Plan, topology.ClusterState) {
 	var whole Plan
-	p, w.Made = clone(p), w.Made.Clone()
+	p, w.PendingReplacements = clone(p), w.PendingReplacements.Clone()
 	for range rounds {
 		next := plan(p, w, math.MaxInt)
 		whole.Blocked = next.Blocked
@@ -64,7 +64,7 @@ func Ahead(p topology.Picture, w Goal) (Plan, topology.Picture) {
 		}
 		for _, m := range next.Moves {
 			apply(&p, m)
-			w.Made.Add(m)
+			w.PendingReplacements.Add(m)
 		}
 		w.Received = nil
 		whole.Moves = append(whole.Moves, next.Moves...)

@@ -22,7 +22,7 @@ func TestMake(t *testing.T) {
 		collections []string
 		leaving     []clusterapi.PeerID
 		goal        func(*Goal)
-		picture     func(*topology.Picture)
+		picture     func(*topology.ClusterState)
 
 		moves   []string
 		blocked []string
@@ -137,12 +137,12 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a shard of a collection that is being resharded stays", peers: "1 2", collections: []string{"a/1: 2"},
-			leaving: []clusterapi.PeerID{2}, picture: func(p *topology.Picture) { p.Collections[0].Resharding = true }, moves: []string{},
+			leaving: []clusterapi.PeerID{2}, picture: func(p *topology.ClusterState) { p.Collections[0].Resharding = true }, moves: []string{},
 			blocked: []string{"shard a/0 stays on peer 2 (qdrant-1): its collection is being resharded"},
 		},
 		{
 			name: "a shard with a copy outside the cluster stays", peers: "1 2 3", collections: []string{"a/2: 2,3"},
-			leaving: []clusterapi.PeerID{2}, picture: func(p *topology.Picture) { p.Members[2].KnownBy = 1 }, moves: []string{},
+			leaving: []clusterapi.PeerID{2}, picture: func(p *topology.ClusterState) { p.Members[2].KnownBy = 1 }, moves: []string{},
 			blocked: []string{"shard a/0 stays on peer 2 (qdrant-1): it has a copy on peer 3 (qdrant-2), which is not in the cluster"},
 		},
 
@@ -284,24 +284,24 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "no balancing in doubt", peers: "1 2", collections: []string{"a/1: 1 1 1"},
-			picture: func(p *topology.Picture) { p.Doubts = []topology.Doubt{{Text: "a doubt"}} }, moves: []string{},
+			picture: func(p *topology.ClusterState) { p.Doubts = []topology.Doubt{{Text: "a doubt"}} }, moves: []string{},
 		},
 		{
 			name: "balancing goes on around a shard that peers disagree on", peers: "1 2", collections: []string{"a/1: 1 1 1 1~", "b/1: 1~"},
-			picture: func(p *topology.Picture) {
+			picture: func(p *topology.ClusterState) {
 				p.Doubts = []topology.Doubt{{Text: "of a shard", Collection: "a"}, {Text: "of all its shards", Collection: "b"}}
 			},
 			moves: []string{"balance a/0: move 1>2", "balance a/1: move 1>2"},
 		},
 		{
 			name: "no balancing while peers disagree on more than shards", peers: "1 2", collections: []string{"a/1: 1 1 1 1~"},
-			picture: func(p *topology.Picture) {
+			picture: func(p *topology.ClusterState) {
 				p.Doubts = []topology.Doubt{{Text: "of a shard", Collection: "a"}, {Text: "answering peers name different leaders or terms"}}
 			}, moves: []string{},
 		},
 		{
 			name: "balancing goes on around a collection that is being resharded", peers: "1 2 3", collections: []string{"a/1: 1,2p>2 1", "b/1: 2 2"},
-			picture: func(p *topology.Picture) { p.Collections[0].Resharding = true },
+			picture: func(p *topology.ClusterState) { p.Collections[0].Resharding = true },
 			moves:   []string{"balance b/0: move 2>3"},
 		},
 		{
@@ -319,7 +319,7 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a surplus, as a drain that was turned round leaves it", peers: "1 2 3", collections: []string{"a/2: 1,2,3 1,2 2,3"},
-			goal:  func(w *Goal) { w.Made = made(ShardName{"a", 0}, 3, 2) },
+			goal:  func(w *Goal) { w.PendingReplacements = made(ShardName{"a", 0}, 3, 2) },
 			moves: []string{"balance a/0: drop 2"},
 		},
 		{
@@ -327,7 +327,7 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a surplus that somebody else made stays beside one that is dropped", peers: "1 2 3 4", collections: []string{"a/2: 1,2,3,4"},
-			goal:  func(w *Goal) { w.Made = made(ShardName{"a", 0}, 4, 3) },
+			goal:  func(w *Goal) { w.PendingReplacements = made(ShardName{"a", 0}, 4, 3) },
 			moves: []string{"balance a/0: drop 4"},
 		},
 		{
@@ -337,7 +337,7 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a copy that took another's place is no surplus", peers: "1 2 3", collections: []string{"a/2: 1,2,3 1,2 2,3"},
-			goal: func(w *Goal) { w.Made = made(ShardName{"a", 0}, 3, 4) }, moves: []string{},
+			goal: func(w *Goal) { w.PendingReplacements = made(ShardName{"a", 0}, 3, 4) }, moves: []string{},
 		},
 
 		// shard keys
@@ -375,17 +375,17 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a copy of a key and the one that it replaced are one copy when a lost one is replaced", peers: "1 2 3- 4 5", collections: []string{"a/1: k@1,2,3"},
-			leaving: []clusterapi.PeerID{1}, goal: func(w *Goal) { w.Lost = peers(3); w.Made = made(ShardName{"a", 0}, 2, 1) },
+			leaving: []clusterapi.PeerID{1}, goal: func(w *Goal) { w.Lost = peers(3); w.PendingReplacements = made(ShardName{"a", 0}, 2, 1) },
 			moves: []string{"repair a/0: copy 1>4", "drain a/0: drop 1", "forget 1: remove", "lost a/0: drop 3", "forget 3: remove"},
 		},
 		{
 			name: "a copy of a key replaces nothing that an earlier copy on its peer replaced", peers: "1 2 3 4 5 6", collections: []string{"a/1: k@2,3,4,5"},
-			leaving: []clusterapi.PeerID{4, 5}, goal: func(w *Goal) { w.Made = made(ShardName{"a", 0}, 1, 2) },
+			leaving: []clusterapi.PeerID{4, 5}, goal: func(w *Goal) { w.PendingReplacements = made(ShardName{"a", 0}, 1, 2) },
 			moves: []string{"drain a/0: move 4>1", "drain a/0: move 5>6", "forget 4: remove", "forget 5: remove"},
 		},
 		{
 			name: "a drain goes on with the copy of a key that it made", peers: "1 2 3 4", collections: []string{"a/3: k@1,2,4d"},
-			leaving: []clusterapi.PeerID{4}, goal: func(w *Goal) { w.Made = made(ShardName{"a", 0}, 2, 4) },
+			leaving: []clusterapi.PeerID{4}, goal: func(w *Goal) { w.PendingReplacements = made(ShardName{"a", 0}, 2, 4) },
 			moves: []string{"drain a/0: drop 4", "forget 4: remove"},
 		},
 		{
@@ -400,12 +400,12 @@ func TestMake(t *testing.T) {
 		},
 		{
 			name: "a lost copy of a key is replaced once", peers: "1 2 3 4-", collections: []string{"a/1: k@1,2,4"},
-			goal:  func(w *Goal) { w.Lost = peers(4); w.Made = made(ShardName{"a", 0}, 2, 4) },
+			goal:  func(w *Goal) { w.Lost = peers(4); w.PendingReplacements = made(ShardName{"a", 0}, 2, 4) },
 			moves: []string{"lost a/0: drop 4", "forget 4: remove"},
 		},
 		{
 			name: "and if one of those replaces another", peers: "1 2 3 4-", collections: []string{"a/1: k@1,2,3,4"},
-			goal:  func(w *Goal) { w.Lost = peers(4); w.Made = made(ShardName{"a", 0}, 1, 2) },
+			goal:  func(w *Goal) { w.Lost = peers(4); w.PendingReplacements = made(ShardName{"a", 0}, 1, 2) },
 			moves: []string{"lost a/0: drop 4", "forget 4: remove"},
 		},
 		{
@@ -600,7 +600,9 @@ func TestMake(t *testing.T) {
 func disk(free, size int64) Room { return Room{Known: true, Free: free, Size: size} }
 
 // made says that shepherd made the copy on one peer to replace the one on another.
-func made(shard ShardName, by, of clusterapi.PeerID) Made { return Made{shard: {by: of}} }
+func made(shard ShardName, by, of clusterapi.PeerID) PendingReplacements {
+	return PendingReplacements{shard: {by: of}}
+}
 
 // TestBalanceDespiteDisagreement: the doubts that topology writes about a shard or a collection leave the others to be
 // balanced, and its doubts about peers do not.

@@ -18,9 +18,9 @@ import (
 // such as "docs/2: 1,2 2,3d 3,1*500" with the replication factor and the replicas of each shard, Active if no letter
 // says otherwise, of 100 bytes if no number does. ">4" after a shard is a move from its first replica to peer 4, "+4"
 // a copy; "~" says that peers disagree on it; "k@" before it says that it belongs to the shard key k.
-func drawn(t *testing.T, peers string, collections ...string) topology.Picture {
+func drawn(t *testing.T, peers string, collections ...string) topology.ClusterState {
 	t.Helper()
-	var p topology.Picture
+	var p topology.ClusterState
 	for _, word := range strings.Fields(peers) {
 		m := topology.Member{ID: peerID(t, strings.TrimRight(word, "-!")), Answers: !strings.HasSuffix(word, "-")}
 		m.Pod, m.Ordinal = fmt.Sprintf("qdrant-%d", m.ID-1), int(m.ID-1)
@@ -55,7 +55,7 @@ var (
 	}
 )
 
-func drawnShard(t *testing.T, p topology.Picture, id clusterapi.ShardID, text string) topology.Shard {
+func drawnShard(t *testing.T, p topology.ClusterState, id clusterapi.ShardID, text string) topology.Shard {
 	t.Helper()
 	form := shardForm.FindStringSubmatch(text)
 	require.NotNil(t, form, "shard %q", text)
@@ -82,7 +82,7 @@ func drawnShard(t *testing.T, p topology.Picture, id clusterapi.ShardID, text st
 }
 
 // introduce makes the members known to one another and gives them a leader.
-func introduce(p *topology.Picture) {
+func introduce(p *topology.ClusterState) {
 	var all []clusterapi.Peer
 	answering := 0
 	var leader clusterapi.PeerID
@@ -120,7 +120,7 @@ func peers(ids ...clusterapi.PeerID) map[clusterapi.PeerID]bool {
 }
 
 // goalOf is the usual goal for a picture: all that answer are targets but those that leave, and everything is done.
-func goalOf(p topology.Picture, leaving ...clusterapi.PeerID) Goal {
+func goalOf(p topology.ClusterState, leaving ...clusterapi.PeerID) Goal {
 	w := Goal{Leaving: peers(leaving...), Targets: peers(), Strategy: Count, Repair: true}
 	for _, m := range p.Members {
 		if m.Answers && !w.Leaving[m.ID] {
@@ -148,7 +148,7 @@ func lines(moves []Move) []string {
 }
 
 // applied is the picture after all moves.
-func applied(p topology.Picture, moves []Move) topology.Picture {
+func applied(p topology.ClusterState, moves []Move) topology.ClusterState {
 	p = clone(p)
 	for _, m := range moves {
 		apply(&p, m)

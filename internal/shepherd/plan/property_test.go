@@ -15,7 +15,7 @@ import (
 
 // scene is a random cluster and goal: 1 to 10 peers, 1 to 64 shards, replication factors 1 to 3.
 type scene struct {
-	picture topology.Picture
+	picture topology.ClusterState
 	goal    Goal
 }
 
@@ -23,9 +23,9 @@ type scene struct {
 type trouble struct{ away, unhealthy, doubts, zones, busy, keys, dummies, full, unreported, running bool }
 
 func draw(t *rapid.T, may trouble) scene {
-	var p topology.Picture
+	var p topology.ClusterState
 	w := Goal{Leaving: peers(), Running: peers(), Lost: peers(), Targets: peers(), Zones: map[clusterapi.PeerID]string{}, GivenUp: map[ShardName]bool{}, Overwrite: map[ShardName]bool{},
-		Untouched: map[string]bool{}, Repair: true, Strategy: Count, Made: Made{},
+		Untouched: map[string]bool{}, Repair: true, Strategy: Count, PendingReplacements: PendingReplacements{},
 		Room: map[clusterapi.PeerID]Room{}, Full: peers(), Relieve: peers(), Filled: peers(), Avoid: map[ShardName]map[clusterapi.PeerID]bool{}}
 	n := rapid.IntRange(1, 10).Draw(t, "peers")
 	away := 0
@@ -87,7 +87,7 @@ func draw(t *rapid.T, may trouble) scene {
 			s := drawShard(t, placement, unreported, may, clusterapi.ShardID(id), factor)
 			s.Key = key
 			if may.keys && len(s.Replicas) > 1 && rapid.IntRange(0, 5).Draw(t, "made") == 0 {
-				w.Made[ShardName{collection.Name, s.ID}] = map[clusterapi.PeerID]clusterapi.PeerID{s.Replicas[0].Peer: s.Replicas[1].Peer}
+				w.PendingReplacements[ShardName{collection.Name, s.ID}] = map[clusterapi.PeerID]clusterapi.PeerID{s.Replicas[0].Peer: s.Replicas[1].Peer}
 			}
 			collection.Shards = append(collection.Shards, s)
 			if may.full && rapid.IntRange(0, 9).Draw(t, "failed") == 0 {
@@ -144,7 +144,7 @@ func drawShard(t *rapid.T, members []topology.Member, unreported map[clusterapi.
 
 // settle is what the cluster does by itself when it is left alone: peers come to agree, transfers between peers that
 // answer end, and what is Dead is healed where there is something to heal it from, and room.
-func settle(p topology.Picture, full map[clusterapi.PeerID]bool) topology.Picture {
+func settle(p topology.ClusterState, full map[clusterapi.PeerID]bool) topology.ClusterState {
 	p = clone(p)
 	for i := range p.Collections {
 		for j := range p.Collections[i].Shards {
@@ -174,7 +174,7 @@ func settle(p topology.Picture, full map[clusterapi.PeerID]bool) topology.Pictur
 }
 
 // carryOut plans, does and waits until there is nothing left to do, and holds every plan to the laws.
-func carryOut(t *rapid.T, p topology.Picture, w Goal) (topology.Picture, Plan) {
+func carryOut(t *rapid.T, p topology.ClusterState, w Goal) (topology.ClusterState, Plan) {
 	for range 12 {
 		plan := Make(p, w)
 		requireLawful(t, p, w, plan)
@@ -186,9 +186,9 @@ func carryOut(t *rapid.T, p topology.Picture, w Goal) (topology.Picture, Plan) {
 			p = calm
 			continue
 		}
-		w.Made, w.Room = w.Made.Clone(), maps.Clone(w.Room)
+		w.PendingReplacements, w.Room = w.PendingReplacements.Clone(), maps.Clone(w.Room)
 		for _, m := range plan.Moves {
-			w.Made.Add(m)
+			w.PendingReplacements.Add(m)
 			if room := w.Room[m.To]; room.Known {
 				s, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
 				room.Free -= sizeOf(s)
@@ -212,7 +212,7 @@ func carryOut(t *rapid.T, p topology.Picture, w Goal) (topology.Picture, Plan) {
 }
 
 // hasLive lists the shards that have an Active replica on a peer that answers.
-func hasLive(p topology.Picture) []ShardName {
+func hasLive(p topology.ClusterState) []ShardName {
 	var names []ShardName
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -278,7 +278,7 @@ func TestDrainsEndEmptyAndEven(t *testing.T) {
 
 // requireEven holds the targets to within one replica of each other, in each collection without shard keys and in all
 // of these together.
-func requireEven(t require.TestingT, p topology.Picture, w Goal) {
+func requireEven(t require.TestingT, p topology.ClusterState, w Goal) {
 	all := map[clusterapi.PeerID]int{}
 	for _, c := range p.Collections {
 		if keyed(p, c.Name) {
@@ -307,7 +307,7 @@ func spread(w Goal, counts map[clusterapi.PeerID]int) int {
 	return most - max(0, least)
 }
 
-func countShards(p topology.Picture) int {
+func countShards(p topology.ClusterState) int {
 	count := 0
 	for _, c := range p.Collections {
 		count += len(c.Shards)
@@ -385,7 +385,7 @@ func TestBalanceBySizeNarrows(t *testing.T) {
 	})
 }
 
-func largestDifference(p topology.Picture) int64 {
+func largestDifference(p topology.ClusterState) int64 {
 	bytes := map[clusterapi.PeerID]int64{}
 	for _, m := range p.Members {
 		for _, r := range p.Replicas(m.ID) {

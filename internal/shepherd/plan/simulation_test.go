@@ -20,7 +20,7 @@ type server struct {
 	peers  map[clusterapi.PeerID]*simulated
 	shards []*simulatedShard
 	// made is what whoever carries out plans has written down before it began a copy.
-	made Made
+	made PendingReplacements
 	// told is what each peer knew when it last heard of the others.
 	told map[clusterapi.PeerID]topology.View
 }
@@ -38,7 +38,7 @@ type simulatedShard struct {
 }
 
 func newServer(t *rapid.T) *server {
-	s := &server{peers: map[clusterapi.PeerID]*simulated{}, told: map[clusterapi.PeerID]topology.View{}, made: Made{}}
+	s := &server{peers: map[clusterapi.PeerID]*simulated{}, told: map[clusterapi.PeerID]topology.View{}, made: PendingReplacements{}}
 	n := rapid.IntRange(2, 6).Draw(t, "peers")
 	for i := range n {
 		s.peers[clusterapi.PeerID(i+1)] = &simulated{up: true}
@@ -94,7 +94,7 @@ func (s *server) tell(deaf map[clusterapi.PeerID]bool) {
 	}
 }
 
-func (s *server) picture() topology.Picture {
+func (s *server) picture() topology.ClusterState {
 	var views []topology.View
 	for _, id := range slices.Sorted(maps.Keys(s.told)) {
 		view := s.told[id]
@@ -109,7 +109,7 @@ func (s *server) picture() topology.Picture {
 }
 
 func (s *server) goal() Goal {
-	w := Goal{Leaving: peers(), Lost: peers(), Targets: peers(), Full: peers(), Relieve: peers(), Repair: true, Strategy: Count, Made: s.made.Clone()}
+	w := Goal{Leaving: peers(), Lost: peers(), Targets: peers(), Full: peers(), Relieve: peers(), Repair: true, Strategy: Count, PendingReplacements: s.made.Clone()}
 	for id, peer := range s.peers {
 		w.Full[id], w.Relieve[id] = peer.full, peer.full
 		switch {

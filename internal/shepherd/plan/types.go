@@ -45,9 +45,9 @@ type Goal struct {
 	// Untouched are collections that balancing does not move.
 	Untouched map[string]bool
 	// DropSurplus says whether to drop all replicas beyond the replication factor. Without it, balancing drops only
-	// those that shepherd made itself, which Made says.
-	DropSurplus bool
-	Made        Made
+	// those that shepherd made itself, which PendingReplacements says.
+	DropSurplus         bool
+	PendingReplacements PendingReplacements
 	// Received are the replicas whose transfers have yet to be finished. Differing are the shards whose replicas are known
 	// to differ: none of those is dropped as surplus.
 	Received  []Received
@@ -95,7 +95,7 @@ type Move struct {
 	To    clusterapi.PeerID
 	// Bytes is the amount of data to transfer; 0 if there is none or it is unknown.
 	Bytes int64
-	// Instead is the peer whose replica the new one is to replace, for Made; 0 if there is none.
+	// Instead is the peer whose replica the new one is to replace, for PendingReplacements; 0 if there is none.
 	Instead clusterapi.PeerID
 	// Keyed is true if the shard belongs to a shard key. Someone may drop a key at any time, and a transfer that races
 	// with that stops the consensus of servers up to 1.18.3, so transfers of such shards begin one at a time.

@@ -279,14 +279,14 @@ func peerText(s Situation) string {
 }
 
 // Decide returns the decision of the first row of the table whose conditions hold.
-func Decide(s Situation) Decision {
+func Decide(s Situation) StartDecision {
 	for _, r := range table {
 		if r.fits(s) {
 			return r.decision(s)
 		}
 	}
 	// The rows cover every combination of conditions; a test checks that.
-	return Decision{Verdict: WaitPeers, Why: "no rule fits"}
+	return StartDecision{Verdict: WaitPeers, Why: "no rule fits"}
 }
 
 func (r row) fits(s Situation) bool {
@@ -298,8 +298,8 @@ func (r row) fits(s Situation) bool {
 	return true
 }
 
-func (r row) decision(s Situation) Decision {
-	d := Decision{Verdict: r.then, Confirm: r.confirm, Why: r.why(s)}
+func (r row) decision(s Situation) StartDecision {
+	d := StartDecision{Verdict: r.then, Confirm: r.confirm, Why: r.why(s)}
 	switch r.then {
 	case WaitLostVolume:
 		d.Peer = s.Holder

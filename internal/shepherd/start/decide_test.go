@@ -286,13 +286,13 @@ func TestStartURI(t *testing.T) {
 
 func TestAnnotation(t *testing.T) {
 	t.Parallel()
-	for _, d := range []Decision{
+	for _, d := range []StartDecision{
 		{Verdict: WaitLostVolume, Peer: 12, Why: "the volume is empty: it has to come back"},
 		{Verdict: WaitFirst, Why: "waiting for ordinal 0"},
 	} {
-		assert.Equal(t, d, ParseAnnotation(d.Annotation()))
+		assert.Equal(t, d, ParseStartDecision(d.Annotation()))
 	}
 	for _, text := range []string{"", "nonsense", "wait-peers peer=x: why", strings.Repeat("a", 100)} {
-		require.Empty(t, ParseAnnotation(text).Verdict, text)
+		require.Empty(t, ParseStartDecision(text).Verdict, text)
 	}
 }

@@ -142,7 +142,7 @@ func (a *apiServer) claim(ordinal int) kube.Claim {
 }
 
 func (a *apiServer) verdict(ordinal int) start.Verdict {
-	return start.ParseAnnotation(a.claim(ordinal).Verdict).Verdict
+	return start.ParseStartDecision(a.claim(ordinal).Verdict).Verdict
 }
 
 func claimOf(ordinal int, annotations map[string]string) kube.Claim {

@@ -242,7 +242,7 @@ func (c *realCluster) await(t *testing.T, members int) {
 }
 
 // waitsWith checks that a pod does not start, for this reason.
-func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict start.Verdict) start.Decision {
+func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict start.Verdict) start.StartDecision {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -252,7 +252,7 @@ func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict start.Verdict)
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
 	require.NoFileExists(t, filepath.Join(p.dir, start.ArgumentsFile))
-	return start.ParseAnnotation(c.api.claim(p.ordinal).Verdict)
+	return start.ParseStartDecision(c.api.claim(p.ordinal).Verdict)
 }
 
 // call asks a server for what has no method in the client.

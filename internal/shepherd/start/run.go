@@ -37,7 +37,7 @@ type runner struct {
 	noQuorum   time.Time    // since when peers answer, but no majority
 	same       int          // looks in a row that led to the last decision
 	changed    time.Time    // when a look last found something new
-	last       Decision
+	last       StartDecision
 	said       time.Time
 	complaint  string
 	complained time.Time
@@ -57,7 +57,7 @@ func Run(ctx context.Context, options Options) error {
 	}
 	if o.Single {
 		o.Log.Info("starting without cluster mode")
-		return writeArguments(o.Shared, Decision{}, "")
+		return writeArguments(o.Shared, StartDecision{}, "")
 	}
 	ordinal := o.Names.Ordinal(o.Pod)
 	if ordinal < 0 {
@@ -79,7 +79,7 @@ func Run(ctx context.Context, options Options) error {
 
 // finish writes the server's arguments. Last comes the note that a decision is carried out: a start that ends before it
 // decides again, and no server has run.
-func (r *runner) finish(d Decision) error {
+func (r *runner) finish(d StartDecision) error {
 	if err := writeArguments(r.options.Shared, d, r.fallback()); err != nil || d.Verdict != Reinit {
 		return err
 	}
@@ -88,7 +88,7 @@ func (r *runner) finish(d Decision) error {
 
 // pause returns the time until the next look. While a wait lasts, looks become rarer, down to one in ten intervals:
 // pods may wait for days, and each look puts load on the API server and on all peers.
-func (r *runner) pause(d Decision) time.Duration {
+func (r *runner) pause(d StartDecision) time.Duration {
 	interval := r.options.Interval
 	if !d.Verdict.Waits() && r.same <= r.options.Confirm {
 		return interval
@@ -97,10 +97,10 @@ func (r *runner) pause(d Decision) time.Duration {
 }
 
 // once looks, decides and acts. It returns the decision and whether the server may start now.
-func (r *runner) once(ctx context.Context) (Decision, bool) {
+func (r *runner) once(ctx context.Context) (StartDecision, bool) {
 	situation, facts, asked := r.assess(ctx)
 	if ctx.Err() != nil {
-		return Decision{}, false
+		return StartDecision{}, false
 	}
 	d := Decide(situation)
 	r.count(d)
@@ -116,11 +116,11 @@ func (r *runner) once(ctx context.Context) (Decision, bool) {
 	if err := r.prepare(ctx, d, situation); err != nil {
 		r.complain(d, err)
 		if u, is := errors.AsType[*unwritable](err); is {
-			r.leaveVerdict(ctx, Decision{Verdict: WaitUnwritable, Peer: situation.Volume.State.Peer, Why: u.why()}, situation)
+			r.leaveVerdict(ctx, StartDecision{Verdict: WaitUnwritable, Peer: situation.Volume.State.Peer, Why: u.why()}, situation)
 		}
 		return d, false
 	}
-	return d, !d.Verdict.prepares()
+	return d, !d.Verdict.Prepares()
 }
 
 // assess looks. Before a wait ends, it looks again with the current claims of the other ordinals.
@@ -135,7 +135,7 @@ func (r *runner) assess(ctx context.Context) (Situation, Facts, int) {
 	return situation, facts, asked
 }
 
-func (r *runner) count(d Decision) {
+func (r *runner) count(d StartDecision) {
 	if d.Annotation() != r.last.Annotation() || r.changed.IsZero() {
 		r.changed = r.now()
 	}
@@ -146,7 +146,7 @@ func (r *runner) count(d Decision) {
 }
 
 // say logs a decision when it changes, and a wait once a minute.
-func (r *runner) say(d Decision, f Facts) {
+func (r *runner) say(d StartDecision, f Facts) {
 	if d.Annotation() == r.last.Annotation() && r.now().Sub(r.said) < sayAgain {
 		return
 	}
@@ -166,7 +166,7 @@ func (r *runner) say(d Decision, f Facts) {
 }
 
 // complain logs an error when it changes, and once a minute.
-func (r *runner) complain(d Decision, err error) {
+func (r *runner) complain(d StartDecision, err error) {
 	if err.Error() == r.complaint && r.now().Sub(r.complained) < sayAgain {
 		return
 	}
@@ -176,7 +176,7 @@ func (r *runner) complain(d Decision, err error) {
 
 // leaveVerdict writes a verdict that waits to the claim, where tend and people see it. If that fails, the next look
 // tries again.
-func (r *runner) leaveVerdict(ctx context.Context, d Decision, s Situation) {
+func (r *runner) leaveVerdict(ctx context.Context, d StartDecision, s Situation) {
 	text := d.Annotation()
 	if s.API != Reached && s.API != Garbled || text == s.Claim.Verdict && s.Claim.VerdictPod == r.options.PodUID || text == r.verdict {
 		return
@@ -189,11 +189,11 @@ func (r *runner) leaveVerdict(ctx context.Context, d Decision, s Situation) {
 }
 
 // prepare makes the pod ready for the server: first the volume, then its number of starts, then the claim.
-func (r *runner) prepare(ctx context.Context, d Decision, s Situation) error {
+func (r *runner) prepare(ctx context.Context, d StartDecision, s Situation) error {
 	if err := r.prepareVolume(d, s); err != nil {
 		return &unwritable{err}
 	}
-	if d.Verdict.prepares() {
+	if d.Verdict.Prepares() {
 		return nil
 	}
 	if err := expire(r.options.Log, r.options.Storage, r.now(), r.options.SetAsideKeep); err != nil {
@@ -225,7 +225,7 @@ func (r *runner) prepare(ctx context.Context, d Decision, s Situation) error {
 }
 
 // prepareVolume moves away what the server must not find on the volume.
-func (r *runner) prepareVolume(d Decision, s Situation) error {
+func (r *runner) prepareVolume(d StartDecision, s Situation) error {
 	storage, v := r.options.Storage, s.Volume
 	switch {
 	case d.Verdict == SetAside:
@@ -257,7 +257,7 @@ func (r *runner) setAside(s Situation) error {
 }
 
 // marks returns the annotations for the claim of a server that starts.
-func marks(d Decision, s Situation, starts int, pod string) map[string]*string {
+func marks(d StartDecision, s Situation, starts int, pod string) map[string]*string {
 	number, verdict := strconv.Itoa(starts), d.Annotation()
 	founding, peer := kube.PeerText(kube.Founding), kube.PeerText(s.Volume.State.Peer)
 	annotations := map[string]*string{kube.AnnotationStarts: &number, kube.AnnotationVerdict: &verdict, kube.AnnotationVerdictPod: &pod}
@@ -286,7 +286,7 @@ func (r *runner) annotate(ctx context.Context, annotations map[string]*string) e
 
 // writeArguments writes the server's arguments, one per line, for the start script. A server that becomes the only voter
 // does so at its first start, without a peer to bootstrap from: with one it would delete its state.
-func writeArguments(shared string, d Decision, fallback string) error {
+func writeArguments(shared string, d StartDecision, fallback string) error {
 	if d.Verdict == Reinit {
 		if err := writeLines(filepath.Join(shared, OnceFile), "--reinit", "--uri", d.URI); err != nil {
 			return err

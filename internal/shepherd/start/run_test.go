@@ -230,7 +230,7 @@ func TestLostVolume(t *testing.T) {
 		lost.LoseVolume()
 		p := newPod(t, 0, api, clients(c, ""))
 		p.waits(t, api, 0, start.WaitLostVolume)
-		assert.EqualValues(t, id, start.ParseAnnotation(api.claim(0).Verdict).Peer, "tend reads from it which peer is lost")
+		assert.EqualValues(t, id, start.ParseStartDecision(api.claim(0).Verdict).Peer, "tend reads from it which peer is lost")
 
 		// Its replicas are dropped; the peer, without shards, makes way by itself.
 		c.Place("c", 0, 1)

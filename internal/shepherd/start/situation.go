@@ -36,7 +36,7 @@ type Facts struct {
 	Unreadable []error
 	// Picture is the state of the cluster as the other peers report it. JoinOver is true if no majority has answered
 	// for JoinWait.
-	Picture  topology.Picture
+	Picture  topology.ClusterState
 	JoinOver bool
 	// Refusals are the answers of other pods that contain no view of a cluster, such as a refused key. They show that
 	// a server runs there.
@@ -188,7 +188,7 @@ func (s *Situation) look(f Facts) {
 
 // joined counts the members of the live peers' cluster. That cluster decides who is a member, whatever the
 // StatefulSet's number of pods: while it scales up, some pods have not joined yet.
-func joined(picture topology.Picture) int {
+func joined(picture topology.ClusterState) int {
 	count := 0
 	for _, member := range picture.Members {
 		if picture.Joined(member.ID) {
@@ -242,7 +242,7 @@ func (s *Situation) isOwn(f Facts, peer clusterapi.Peer) bool {
 }
 
 // hold records the peer that is listed at this pod's address; of two, the one with more shards.
-func (s *Situation) hold(picture topology.Picture, id clusterapi.PeerID) {
+func (s *Situation) hold(picture topology.ClusterState, id clusterapi.PeerID) {
 	replicas := len(picture.Replicas(id))
 	if s.Holder == 0 || replicas > s.HolderShards {
 		s.Holder, s.HolderShards = id, replicas

@@ -17,7 +17,7 @@ import (
 // answers leads.
 type lists map[int][]int
 
-func (l lists) picture() topology.Picture {
+func (l lists) picture() topology.ClusterState {
 	leader, views := -1, []topology.View{}
 	for ordinal := range 9 {
 		listed, answers := l[ordinal]

@@ -40,11 +40,11 @@ const (
 // Waits reports whether the verdict starts nothing.
 func (v Verdict) Waits() bool { return strings.HasPrefix(string(v), "wait-") }
 
-// prepares reports whether the verdict only changes the volume, so that another one follows.
-func (v Verdict) prepares() bool { return v == SetAside || v == Restore }
+// Prepares reports whether the verdict only changes the volume, so that another one follows.
+func (v Verdict) Prepares() bool { return v == SetAside || v == Restore }
 
-// Decision is a verdict with its consequences.
-type Decision struct {
+// StartDecision is a verdict with its consequences.
+type StartDecision struct {
 	Verdict Verdict
 	// URI and Bootstrap are arguments of the server. Of the verdicts that start one, only "found" has an empty
 	// Bootstrap.
@@ -62,26 +62,26 @@ type Decision struct {
 }
 
 // Annotation returns the decision as it is written to the claim, such as "wait-lost-volume peer=12: …".
-func (d Decision) Annotation() string {
+func (d StartDecision) Annotation() string {
 	if d.Peer == 0 {
 		return fmt.Sprintf("%s: %s", d.Verdict, d.Why)
 	}
 	return fmt.Sprintf("%s peer=%d: %s", d.Verdict, d.Peer, d.Why)
 }
 
-// ParseAnnotation parses the result of Annotation: verdict, peer and sentence. For any other text it returns a
+// ParseStartDecision parses the result of Annotation: verdict, peer and sentence. For any other text it returns a
 // decision without a verdict.
-func ParseAnnotation(text string) Decision {
+func ParseStartDecision(text string) StartDecision {
 	head, why, found := strings.Cut(text, ": ")
 	if !found {
-		return Decision{}
+		return StartDecision{}
 	}
 	verdict, peer, hasPeer := strings.Cut(head, " peer=")
-	d := Decision{Verdict: Verdict(verdict), Why: why}
+	d := StartDecision{Verdict: Verdict(verdict), Why: why}
 	if hasPeer {
 		id, err := strconv.ParseUint(peer, 10, 64)
 		if err != nil {
-			return Decision{}
+			return StartDecision{}
 		}
 		d.Peer = clusterapi.PeerID(id)
 	}

@@ -23,7 +23,7 @@ type Drain struct {
 }
 
 // drain returns nil unless a peer that leaves has replicas.
-func drain(p topology.Picture, o tend.Outlook) *Drain {
+func drain(p topology.ClusterState, o tend.Decision) *Drain {
 	var d Drain
 	var expected time.Duration
 	shards := map[plan.ShardName]bool{}

@@ -24,9 +24,9 @@ const mib = 1 << 20
 func pod(ordinal int) string { return fmt.Sprintf("q-%d", ordinal) }
 
 // settled is a cluster of n members, 1001 to 1000+n, all Ready, 1001 the leader.
-func settled(n int) (tend.Facts, topology.Picture) {
-	f := tend.Facts{StatefulSet: kube.StatefulSet{UID: "u", Replicas: n}}
-	p := topology.Picture{At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+func settled(n int) (tend.Snapshot, topology.ClusterState) {
+	f := tend.Snapshot{StatefulSet: kube.StatefulSet{UID: "u", Replicas: n}}
+	p := topology.ClusterState{At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	var listed []clusterapi.Peer
 	for i := range n {
 		listed = append(listed, clusterapi.Peer{ID: clusterapi.PeerID(1001 + i)})
@@ -57,7 +57,7 @@ func collection(name string, factor int, holders ...[]int) topology.Collection {
 
 var settings = tend.Settings{Strategy: plan.Count, Limit: 1}
 
-func status(f tend.Facts, p topology.Picture) statusscreen.Status {
+func status(f tend.Snapshot, p topology.ClusterState) statusscreen.Status {
 	return statusscreen.MakeStatus("q", "", f, p, tend.Next(f, p, settings))
 }
 
@@ -143,28 +143,28 @@ func TestStatusOfADrain(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name   string
-		change func(*tend.Facts, *topology.Picture)
+		change func(*tend.Snapshot, *topology.ClusterState)
 		want   string
 	}{
-		{"time and size cover all peers that leave", func(*tend.Facts, *topology.Picture) {}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
-		{"a silent peer's replica is as large as another copy", func(_ *tend.Facts, p *topology.Picture) {
+		{"time and size cover all peers that leave", func(*tend.Snapshot, *topology.ClusterState) {}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
+		{"a silent peer's replica is as large as another copy", func(_ *tend.Snapshot, p *topology.ClusterState) {
 			silence(p, 4)
 			p.Collections[0].Shards[1].Replicas[1].Bytes = -1
 		}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
-		{"each cause is named once", func(f *tend.Facts, p *topology.Picture) {
+		{"each cause is named once", func(f *tend.Snapshot, p *topology.ClusterState) {
 			for i := range f.Claims {
 				f.Claims[i].Size, f.Claims[i].Free = 1000*mib, mib
 			}
 			p.Collections = append(p.Collections, collection("more", 1, []int{3}))
 			p.Collections[1].Shards[0].Agreed = false
 		}, "draining 3 replicas of 1.5 GiB: blocked (frozen, no-room)"},
-		{"a shard waits for a peer that stays", func(_ *tend.Facts, p *topology.Picture) {
+		{"a shard waits for a peer that stays", func(_ *tend.Snapshot, p *topology.ClusterState) {
 			silence(p, 1)
 			p.Collections[0].Shards[1].Replicas[1].State = clusterapi.Dead
 		}, "draining 2 replicas of 1.5 GiB: blocked (copy-away)"},
-		{"paused", func(f *tend.Facts, _ *topology.Picture) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
-		{"the peers are empty", func(_ *tend.Facts, p *topology.Picture) { p.Collections = nil }, ""},
-		{"no peer leaves", func(f *tend.Facts, _ *topology.Picture) { f.Scale = tend.ScaleRequest{} }, ""},
+		{"paused", func(f *tend.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
+		{"the peers are empty", func(_ *tend.Snapshot, p *topology.ClusterState) { p.Collections = nil }, ""},
+		{"no peer leaves", func(f *tend.Snapshot, _ *topology.ClusterState) { f.Scale = tend.ScaleRequest{} }, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -229,7 +229,7 @@ func TestStatusOfALostVolume(t *testing.T) {
 }
 
 // silence has the member of an ordinal not answer.
-func silence(p *topology.Picture, ordinal int) {
+func silence(p *topology.ClusterState, ordinal int) {
 	old := p.Members[ordinal]
 	p.Members[ordinal] = topology.Member{ID: old.ID, Pod: old.Pod, Ordinal: old.Ordinal}
 	for i := range p.Members {

@@ -37,7 +37,7 @@ type Load struct {
 }
 
 // MakeResize returns the complete plan for the given number of pods. pod returns the name of the pod of an ordinal.
-func MakeResize(f tend.Facts, p topology.Picture, settings tend.Settings, pod func(int) string, replicas int) Resize {
+func MakeResize(f tend.Snapshot, p topology.ClusterState, settings tend.Settings, pod func(int) string, replicas int) Resize {
 	before := f.StatefulSet.Replicas
 	if replicas == 0 && before > 0 {
 		return Resize{From: before, Possible: true, Moves: []Move{}, Peers: []Load{}, Notes: []string{
@@ -84,7 +84,7 @@ func MakeResize(f tend.Facts, p topology.Picture, settings tend.Settings, pod fu
 
 // Imagine returns the situation after a change of the number of pods: new pods are ready, their peers are members
 // without shards, and a rollout has ended.
-func Imagine(f tend.Facts, p topology.Picture, pod func(int) string, replicas int) (tend.Facts, topology.Picture) {
+func Imagine(f tend.Snapshot, p topology.ClusterState, pod func(int) string, replicas int) (tend.Snapshot, topology.ClusterState) {
 	f.StatefulSet.Replicas, f.StatefulSet.Updating = replicas, false
 	f.Pods = slices.Clone(f.Pods)
 	p.Members = slices.Clone(p.Members)
@@ -134,7 +134,7 @@ func Imagine(f tend.Facts, p topology.Picture, pod func(int) string, replicas in
 	return f, p
 }
 
-func loads(before, after topology.Picture) []Load {
+func loads(before, after topology.ClusterState) []Load {
 	list := []Load{}
 	for _, m := range before.Members {
 		if !before.Joined(m.ID) {
@@ -150,7 +150,7 @@ func loads(before, after topology.Picture) []Load {
 	return list
 }
 
-func weigh(p topology.Picture, id clusterapi.PeerID) (replicas int, bytes int64) {
+func weigh(p topology.ClusterState, id clusterapi.PeerID) (replicas int, bytes int64) {
 	for _, r := range p.Replicas(id) {
 		replicas++
 		bytes += max(0, r.Bytes)

@@ -108,7 +108,7 @@ type Note struct {
 }
 
 // MakeStatus summarizes a situation. permit is the pod that holds the stop permit.
-func MakeStatus(name, permit string, f tend.Facts, p topology.Picture, o tend.Outlook) Status {
+func MakeStatus(name, permit string, f tend.Snapshot, p topology.ClusterState, o tend.Decision) Status {
 	s := Status{
 		Permit:      permit,
 		At:          p.At,
@@ -139,7 +139,7 @@ func MakeStatus(name, permit string, f tend.Facts, p topology.Picture, o tend.Ou
 	return s
 }
 
-func statefulSet(name string, f tend.Facts) StatefulSet {
+func statefulSet(name string, f tend.Snapshot) StatefulSet {
 	ready := 0
 	for _, pod := range f.Pods {
 		if pod.Ready {
@@ -169,7 +169,7 @@ func stateOf(s kube.StatefulSet) string {
 }
 
 // peers returns the members and the pods without a member, sorted by ordinal; entries without a pod come last.
-func peers(f tend.Facts, p topology.Picture, w plan.Goal) []Peer {
+func peers(f tend.Snapshot, p topology.ClusterState, w plan.Goal) []Peer {
 	list := []Peer{}
 	for _, m := range p.Members {
 		peer := Peer{Pod: m.Pod, ID: m.ID, Version: m.Version, State: peerState(p, w, m), Zone: w.Zones[m.ID], Points: -1, Bytes: -1}
@@ -229,7 +229,7 @@ func podState(pod kube.Pod) string {
 	}
 }
 
-func peerState(p topology.Picture, w plan.Goal, m topology.Member) string {
+func peerState(p topology.ClusterState, w plan.Goal, m topology.Member) string {
 	var state string
 	switch {
 	case !p.Joined(m.ID):
@@ -260,7 +260,7 @@ func peerState(p topology.Picture, w plan.Goal, m topology.Member) string {
 }
 
 // leader returns the leader that most answering members follow, and its term.
-func leader(p topology.Picture) (string, uint64) {
+func leader(p topology.ClusterState) (string, uint64) {
 	count := map[clusterapi.PeerID]int{}
 	var most topology.Member
 	for _, m := range p.Members {
@@ -273,7 +273,7 @@ func leader(p topology.Picture) (string, uint64) {
 	return call(p, most.Raft.Leader), most.Raft.Term
 }
 
-func versions(p topology.Picture) []string {
+func versions(p topology.ClusterState) []string {
 	list := []string{}
 	for _, m := range p.Members {
 		if m.Answers && !slices.Contains(list, m.Version) {
@@ -284,7 +284,7 @@ func versions(p topology.Picture) []string {
 	return list
 }
 
-func collections(p topology.Picture) []Collection {
+func collections(p topology.ClusterState) []Collection {
 	list := []Collection{}
 	joined := p.Size()
 	for _, c := range p.Collections {
@@ -305,7 +305,7 @@ func collections(p topology.Picture) []Collection {
 	return list
 }
 
-func transfers(p topology.Picture) []Transfer {
+func transfers(p topology.ClusterState) []Transfer {
 	list := []Transfer{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -320,7 +320,7 @@ func transfers(p topology.Picture) []Transfer {
 }
 
 // volumes leaves out the claims of pods that were scaled away.
-func volumes(f tend.Facts) []Volume {
+func volumes(f tend.Snapshot) []Volume {
 	used := map[string]int64{}
 	for _, claim := range f.Claims {
 		if claim.Size > 0 {
@@ -342,7 +342,7 @@ func volumes(f tend.Facts) []Volume {
 	return list
 }
 
-func moves(p topology.Picture, planned []plan.Move) []Move {
+func moves(p topology.ClusterState, planned []plan.Move) []Move {
 	list := []Move{}
 	for _, m := range planned {
 		move := Move{Kind: m.Kind, From: call(p, m.From), Bytes: m.Bytes, Why: m.Why}
@@ -366,7 +366,7 @@ func notes(from []tend.Note) []Note {
 }
 
 // call returns the short name of a peer: its pod, or its id if the pod is unknown or has two peers.
-func call(p topology.Picture, id clusterapi.PeerID) string {
+func call(p topology.ClusterState, id clusterapi.PeerID) string {
 	m, known := p.Member(id)
 	if !known || m.Pod == "" || len(p.ByPod(m.Pod)) > 1 {
 		return "peer " + id.String()

@@ -49,7 +49,7 @@ func (u Upgrade) has(result Result) bool {
 
 // MakeUpgrade checks a cluster before an upgrade to the version of an image's tag. permit is the pod that holds the
 // stop permit.
-func MakeUpgrade(tag, permit string, f tend.Facts, p topology.Picture, o tend.Outlook) Upgrade {
+func MakeUpgrade(tag, permit string, f tend.Snapshot, p topology.ClusterState, o tend.Decision) Upgrade {
 	u := Upgrade{From: versions(p), To: tag}
 	to := serverversion.Parse(tag)
 	u.check("version", path(to, f, p))
@@ -95,7 +95,7 @@ func findings(result Result, texts ...string) []Finding {
 }
 
 // path checks whether the version may follow those that run, and that of the data.
-func path(to serverversion.Minor, f tend.Facts, p topology.Picture) []Finding {
+func path(to serverversion.Minor, f tend.Snapshot, p topology.ClusterState) []Finding {
 	if !to.Known() {
 		return findings(Cost, "the tag does not begin with a version, so the version cannot be checked")
 	}
@@ -131,7 +131,7 @@ func path(to serverversion.Minor, f tend.Facts, p topology.Picture) []Finding {
 	return list
 }
 
-func quorum(p topology.Picture) []Finding {
+func quorum(p topology.ClusterState) []Finding {
 	if ok, why := p.Quorum(); !ok {
 		return findings(Waits, why)
 	}
@@ -145,7 +145,7 @@ func quorum(p topology.Picture) []Finding {
 	return nil
 }
 
-func rollout(permit string, f tend.Facts) []Finding {
+func rollout(permit string, f tend.Snapshot) []Finding {
 	var list []Finding
 	if f.StatefulSet.Updating {
 		list = findings(Waits, "a rollout is under way, or a pod is not ready")
@@ -161,7 +161,7 @@ func rollout(permit string, f tend.Facts) []Finding {
 	return list
 }
 
-func shards(p topology.Picture) []Finding {
+func shards(p topology.ClusterState) []Finding {
 	_, reasons := p.Whole()
 	texts := reasons[:min(len(reasons), mostReasons)]
 	if more := len(reasons) - mostReasons; more > 0 {
@@ -171,7 +171,7 @@ func shards(p topology.Picture) []Finding {
 }
 
 // copies names the collections that are not available as a whole while a pod restarts.
-func copies(p topology.Picture) []Finding {
+func copies(p topology.ClusterState) []Finding {
 	var single []string
 	for _, c := range p.Collections {
 		if slices.ContainsFunc(c.Shards, func(s topology.Shard) bool { return len(s.Replicas) == 1 }) {
@@ -186,7 +186,7 @@ func copies(p topology.Picture) []Finding {
 
 // space checks the free space of the volumes. A server writes to its volume when it starts, and the copies that have
 // missed writes meanwhile are sent to it.
-func space(f tend.Facts, p topology.Picture) []Finding {
+func space(f tend.Snapshot, p topology.ClusterState) []Finding {
 	var list []Finding
 	measured := 0
 	for _, m := range p.Members {
@@ -208,7 +208,7 @@ func space(f tend.Facts, p topology.Picture) []Finding {
 	return list
 }
 
-func limits(to serverversion.Minor, p topology.Picture) []Finding {
+func limits(to serverversion.Minor, p topology.ClusterState) []Finding {
 	names := tend.LimitedCollections(p)
 	if len(names) == 0 || to.Compare(serverversion.Quotas) < 0 {
 		return nil
@@ -218,7 +218,7 @@ func limits(to serverversion.Minor, p topology.Picture) []Finding {
 }
 
 // attention repeats what needs a person, as far as no other check says it.
-func attention(f tend.Facts, o tend.Outlook) []Finding {
+func attention(f tend.Snapshot, o tend.Decision) []Finding {
 	var list []Finding
 	for _, n := range o.Notes {
 		if n.Warning && n.Reason != tend.PeerFull && n.Reason != tend.LimitIgnored {

@@ -38,121 +38,121 @@ func TestPeersThatStayBehind(t *testing.T) {
 		lacks, keeps []string
 	}{
 		{name: "all agree", change: func(*scene) {}},
-		{name: "a collection is unknown to it", change: func(s *scene) { s.views[2].State.Collections = nil }, lacks: []string{"collection c"}},
+		{name: "a collection is unknown to it", change: func(s *scene) { s.Views[2].State.Collections = nil }, lacks: []string{"collection c"}},
 		{name: "it knows a collection that the leader does not know", change: func(s *scene) {
-			s.views[2].State.Collections = append(slices.Clone(s.views[2].State.Collections), clusterapi.CollectionState{
+			s.Views[2].State.Collections = append(slices.Clone(s.Views[2].State.Collections), clusterapi.CollectionState{
 				Name: "d", Shards: []clusterapi.ShardID{0}, Replicas: []clusterapi.Replica{replica(0, 103, active)},
 			})
 		}, lacks: []string{"collection d"}, keeps: []string{"collection d", "shard d/0"}},
 		{name: "it has not heard that a copy is dead", change: func(s *scene) {
 			for ordinal := range 2 {
-				s.views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, dead)}
+				s.Views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, dead)}
 			}
 		}, lacks: []string{"shard c/0"}},
 		{name: "it has not heard of a copy of its own", change: func(s *scene) {
 			for ordinal := range 2 {
-				s.views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, active), replica(0, 103, active)}
+				s.Views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, active), replica(0, 103, active)}
 			}
 		}, lacks: []string{"shard c/0"}},
 		{name: "it has a copy that the leader does not know", change: func(s *scene) {
-			s.views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, active), replica(0, 103, active)}
+			s.Views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 102, active), replica(0, 103, active)}
 		}, lacks: []string{"shard c/0"}, keeps: []string{"shard c/0"}},
 		{name: "it takes its own copy for good, and the leader for dead", change: func(s *scene) {
 			for ordinal := range 3 {
-				s.views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, dead)}
+				s.Views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, dead)}
 			}
-			s.views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, active)}
+			s.Views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, active)}
 		}, lacks: []string{"shard c/0"}},
 		{name: "the leader takes its copy for better than it does", change: func(s *scene) {
 			for ordinal := range 3 {
-				s.views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, active)}
+				s.Views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, active)}
 			}
-			s.views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, partial)}
+			s.Views[2].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 101, active), replica(0, 103, partial)}
 		}, lacks: []string{"shard c/0"}, keeps: []string{"shard c/0"}},
 		{name: "it holds the only copy of another shard", change: func(s *scene) {
 			for ordinal := range 3 {
-				s.views[ordinal].State.Collections[0].Replicas = append(slices.Clone(s.views[ordinal].State.Collections[0].Replicas), replica(1, 103, active))
+				s.Views[ordinal].State.Collections[0].Replicas = append(slices.Clone(s.Views[ordinal].State.Collections[0].Replicas), replica(1, 103, active))
 			}
-			s.views[2].State.Collections[0].ReplicationFactor = 1
+			s.Views[2].State.Collections[0].ReplicationFactor = 1
 		}, lacks: []string{"the settings of collection c"}, keeps: []string{"shard c/1"}},
 		{name: "the other copy of what it holds is not good in its own view", change: func(s *scene) {
 			for ordinal := range 3 {
-				s.views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 102, active), replica(0, 103, active)}
+				s.Views[ordinal].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 102, active), replica(0, 103, active)}
 			}
-			s.views[1].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 102, partial), replica(0, 103, active)}
-			s.views[2].State.Collections[0].ReplicationFactor = 1
+			s.Views[1].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 102, partial), replica(0, 103, active)}
+			s.Views[2].State.Collections[0].ReplicationFactor = 1
 		}, lacks: []string{"the settings of collection c"}, keeps: []string{"shard c/0"}},
 		{name: "it sees a transfer that is over", change: func(s *scene) {
-			s.views[2].State.Collections[0].Transfers = []clusterapi.Transfer{{Shard: 0, From: 101, To: 102}}
+			s.Views[2].State.Collections[0].Transfers = []clusterapi.Transfer{{Shard: 0, From: 101, To: 102}}
 		}, lacks: []string{"shard c/0"}},
 		{name: "it does not list a peer", change: func(s *scene) {
-			s.views[2].Cluster.Peers = slices.DeleteFunc(s.views[2].Cluster.Peers, func(p clusterapi.Peer) bool { return p.ID == 102 })
+			s.Views[2].Cluster.Peers = slices.DeleteFunc(s.Views[2].Cluster.Peers, func(p clusterapi.Peer) bool { return p.ID == 102 })
 		}, lacks: []string{"the list of peers"}},
 		{name: "it has another collection of the same name, which the server would delete", change: func(s *scene) {
 			for ordinal := range 3 {
-				s.views[ordinal].State.Collections[0].UUID = []string{"one", "one", "another"}[ordinal]
+				s.Views[ordinal].State.Collections[0].UUID = []string{"one", "one", "another"}[ordinal]
 			}
 		}, lacks: []string{"collection c"}, keeps: []string{"collection c"}},
-		{name: "it does not answer", change: func(s *scene) { s.views[2].State.Collections = nil; s.silence(2) }},
+		{name: "it does not answer", change: func(s *scene) { s.Views[2].State.Collections = nil; s.Silence(2) }},
 		{name: "its consensus has stopped", change: func(s *scene) {
-			s.views[2].State.Collections = nil
-			s.views[2].Cluster.Consensus.Status = "stopped"
+			s.Views[2].State.Collections = nil
+			s.Views[2].Cluster.Consensus.Status = "stopped"
 		}},
-		{name: "it follows nobody", change: func(s *scene) { s.views[2].State.Collections = nil; s.views[2].Cluster.Raft.Leader = 0 }},
-		{name: "it is in another term", change: func(s *scene) { s.views[2].State.Collections = nil; s.views[2].Cluster.Raft.Term = 2 }},
-		{name: "the leader does not answer", change: func(s *scene) { s.views[2].State.Collections = nil; s.silence(0) }},
-		{name: "the leader is behind, which the others must not become", change: func(s *scene) { s.views[0].State.Collections = nil },
+		{name: "it follows nobody", change: func(s *scene) { s.Views[2].State.Collections = nil; s.Views[2].Cluster.Raft.Leader = 0 }},
+		{name: "it is in another term", change: func(s *scene) { s.Views[2].State.Collections = nil; s.Views[2].Cluster.Raft.Term = 2 }},
+		{name: "the leader does not answer", change: func(s *scene) { s.Views[2].State.Collections = nil; s.Silence(0) }},
+		{name: "the leader is behind, which the others must not become", change: func(s *scene) { s.Views[0].State.Collections = nil },
 			lacks: []string{"collection c"}, keeps: []string{"collection c"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(3)
-			s.picture() // fills the views
-			for ordinal := range s.views {
-				collections := slices.Clone(s.views[ordinal].State.Collections)
+			s.State() // fills the views
+			for ordinal := range s.Views {
+				collections := slices.Clone(s.Views[ordinal].State.Collections)
 				collections[0].Replicas = slices.Clone(collections[0].Replicas)
-				s.views[ordinal].State.Collections = collections
+				s.Views[ordinal].State.Collections = collections
 			}
 			c.change(s)
 			l := &loop{pods: map[clusterapi.PeerID]string{101: "q-0", 102: "q-1", 103: "q-2"}}
-			l.o.Peer = func(pod string) Peer {
-				return states{state: s.views[slices.IndexFunc(s.views, func(v topology.View) bool { return v.Pod == pod })].State}
+			l.options.Peer = func(pod string) Peer {
+				return states{state: s.Views[slices.IndexFunc(s.Views, func(v topology.View) bool { return v.Pod == pod })].State}
 			}
-			find := func(after time.Duration) []behind {
-				list := l.findBehind(t.Context(), topology.Draw(now.Add(after), s.views))
-				return slices.DeleteFunc(slices.Clone(list), func(b behind) bool { return b.peer.ID != 103 })
+			find := func(after time.Duration) []LaggingPeer {
+				list := l.findLagging(t.Context(), topology.Draw(now.Add(after), s.Views))
+				return slices.DeleteFunc(slices.Clone(list), func(b LaggingPeer) bool { return b.Peer.ID != 103 })
 			}
 			assert.Empty(t, find(0))
-			assert.Empty(t, find(lastingDoubt-time.Second), "it may still catch up")
-			assert.Empty(t, find(lastingDoubt), "one reading is not of one moment")
-			list := find(lastingDoubt + readAgain)
+			assert.Empty(t, find(lastingDisagreement-time.Second), "it may still catch up")
+			assert.Empty(t, find(lastingDisagreement), "one reading is not of one moment")
+			list := find(lastingDisagreement + readAgain)
 			if c.lacks == nil {
 				assert.Empty(t, list)
 				return
 			}
 			require.Len(t, list, 1)
-			assert.Equal(t, c.lacks, list[0].lacks)
-			assert.Equal(t, c.keeps, list[0].keeps)
-			assert.Len(t, behindNotes(list), min(len(c.keeps), 1))
-			caughtUp := s.views[2].State
-			s.views[2].State, s.views[2].Cluster.Peers = s.views[0].State, s.views[0].Cluster.Peers
-			assert.Empty(t, find(lastingDoubt+2*readAgain))
-			s.views[2].State = caughtUp
-			assert.Empty(t, find(lastingDoubt+3*readAgain), "the time starts over")
+			assert.Equal(t, c.lacks, list[0].Lacks)
+			assert.Equal(t, c.keeps, list[0].Keeps)
+			assert.Len(t, laggingNotes(list), min(len(c.keeps), 1))
+			caughtUp := s.Views[2].State
+			s.Views[2].State, s.Views[2].Cluster.Peers = s.Views[0].State, s.Views[0].Cluster.Peers
+			assert.Empty(t, find(lastingDisagreement+2*readAgain))
+			s.Views[2].State = caughtUp
+			assert.Empty(t, find(lastingDisagreement+3*readAgain), "the time starts over")
 		})
 	}
 }
 
 // staged has a loop that reads the given collections from the peers 101, 102, … of a scene.
 func staged(s *scene, collections ...[]clusterapi.CollectionState) *loop {
-	s.picture() // fills the views
+	s.State() // fills the views
 	l := &loop{pods: map[clusterapi.PeerID]string{}}
 	for i, list := range collections {
-		s.views[i].State.Collections = list
-		l.pods[s.views[i].Cluster.PeerID] = s.views[i].Pod
+		s.Views[i].State.Collections = list
+		l.pods[s.Views[i].Cluster.PeerID] = s.Views[i].Pod
 	}
-	l.o.Peer = func(pod string) Peer {
-		return states{state: s.views[slices.IndexFunc(s.views, func(v topology.View) bool { return v.Pod == pod })].State}
+	l.options.Peer = func(pod string) Peer {
+		return states{state: s.Views[slices.IndexFunc(s.Views, func(v topology.View) bool { return v.Pod == pod })].State}
 	}
 	return l
 }
@@ -175,19 +175,19 @@ func TestAVerdictCountsForOneLeader(t *testing.T) {
 	l := staged(s, list{c, d, e}, list{c, e}, list{c, d}, list{c, d, e}) // 102 has missed d, and 103 has missed e
 	find := func(after time.Duration) map[clusterapi.PeerID][]string {
 		keeps := map[clusterapi.PeerID][]string{}
-		for _, b := range l.findBehind(t.Context(), topology.Draw(now.Add(after), s.views)) {
-			keeps[b.peer.ID] = b.keeps
+		for _, b := range l.findLagging(t.Context(), topology.Draw(now.Add(after), s.Views)) {
+			keeps[b.Peer.ID] = b.Keeps
 		}
 		return keeps
 	}
 	find(0)
-	find(lastingDoubt)
-	require.Equal(t, map[clusterapi.PeerID][]string{102: nil, 103: nil}, find(lastingDoubt+readAgain))
-	for i := range s.views {
-		s.views[i].Cluster.Raft.Leader, s.views[i].Cluster.Raft.Term = 102, 2
+	find(lastingDisagreement)
+	require.Equal(t, map[clusterapi.PeerID][]string{102: nil, 103: nil}, find(lastingDisagreement+readAgain))
+	for i := range s.Views {
+		s.Views[i].Cluster.Raft.Leader, s.Views[i].Cluster.Raft.Term = 102, 2
 	}
-	assert.Empty(t, find(lastingDoubt+readAgain+time.Second), "nothing is known of this leader yet")
-	assert.Equal(t, []string{"collection d", "shard d/0"}, find(lastingDoubt + 2*readAgain + time.Second)[103])
+	assert.Empty(t, find(lastingDisagreement+readAgain+time.Second), "nothing is known of this leader yet")
+	assert.Equal(t, []string{"collection d", "shard d/0"}, find(lastingDisagreement + 2*readAgain + time.Second)[103])
 }
 
 // TestTheNoteNamesALeaderThatIsBehind: a person who took the followers for the faulty ones would have them delete the
@@ -199,11 +199,11 @@ func TestTheNoteNamesALeaderThatIsBehind(t *testing.T) {
 	notes := func(collections ...list) []Note {
 		s := wellScene(3)
 		l := staged(s, collections...)
-		var found []behind
-		for _, after := range []time.Duration{0, lastingDoubt, lastingDoubt + readAgain} {
-			found = l.findBehind(t.Context(), topology.Draw(now.Add(after), s.views))
+		var found []LaggingPeer
+		for _, after := range []time.Duration{0, lastingDisagreement, lastingDisagreement + readAgain} {
+			found = l.findLagging(t.Context(), topology.Draw(now.Add(after), s.Views))
 		}
-		return behindNotes(found)
+		return laggingNotes(found)
 	}
 	got := notes(nil, list{c}, list{c})
 	require.Len(t, got, 1)
@@ -246,28 +246,28 @@ func TestPeersThatRelyOnEachOtherDoNotBothTakeOverTheLeadersState(t *testing.T) 
 		var asked []clusterapi.PeerID
 		options := w.options()
 		options.Peer = func(pod string) Peer {
-			i := slices.IndexFunc(s.views, func(v topology.View) bool { return v.Pod == pod })
-			raft := s.views[i].Cluster.Raft
+			i := slices.IndexFunc(s.Views, func(v topology.View) bool { return v.Pod == pod })
+			raft := s.Views[i].Cluster.Raft
 			raft.Term += elected
-			return counts{reader.o.Peer(pod), &asked, s.views[i].Cluster.PeerID, raft}
+			return counts{reader.options.Peer(pod), &asked, s.Views[i].Cluster.PeerID, raft}
 		}
 		l, err := newLoop(options)
 		require.NoError(t, err)
-		l.pods, l.facts.StatefulSet = reader.pods, w.set
+		l.pods, l.snapshot.StatefulSet = reader.pods, w.set
 		look := func(after time.Duration) {
-			p := topology.Draw(now.Add(after), s.views)
-			l.recoverBehind(t.Context(), p, l.findBehind(t.Context(), p))
+			p := topology.Draw(now.Add(after), s.Views)
+			l.resync(t.Context(), p, l.findLagging(t.Context(), p))
 		}
 		look(0)
-		look(lastingDoubt)
-		look(lastingDoubt + readAgain)
+		look(lastingDisagreement)
+		look(lastingDisagreement + readAgain)
 		if elected > 0 {
 			assert.Empty(t, asked, "another leader has been elected since")
 			continue
 		}
 		assert.Equal(t, []clusterapi.PeerID{102}, asked)
 		for after := time.Second; after <= readAgain; after += time.Second {
-			look(lastingDoubt + readAgain + after)
+			look(lastingDisagreement + readAgain + after)
 		}
 		assert.Equal(t, []clusterapi.PeerID{102}, asked, "what the first one has is not known yet")
 	}
@@ -310,21 +310,21 @@ func TestAPeerThatStaysBehindTakesOverTheLeadersState(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			w, asked := stage(t, func(release func()) { release() })
-			time.Sleep(lastingDoubt / 2)
+			time.Sleep(lastingDisagreement / 2)
 			assert.Zero(t, asked.Load(), "it may still catch up")
-			time.Sleep(lastingDoubt + readAgain)
+			time.Sleep(lastingDisagreement + readAgain)
 			assert.EqualValues(t, 1, asked.Load())
 			assert.True(t, w.told("StateRecovered: peer 1003 (q-2) takes over the state of the cluster from the leader: for a minute it did not have the leader's state of collection d"))
 			time.Sleep(10 * time.Minute)
 			assert.EqualValues(t, 1, asked.Load())
-			assert.Empty(t, w.picture().Doubts)
+			assert.Empty(t, w.clusterState().Doubts)
 		})
 	})
 	t.Run("later each time if it does not help", func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			w, asked := stage(t, func(func()) {})
-			time.Sleep(lastingDoubt + readAgain + 3*recoverFirst + 45*time.Second)
+			time.Sleep(lastingDisagreement + readAgain + 3*recoverFirst + 45*time.Second)
 			assert.EqualValues(t, 3, asked.Load())
 			w.edit(func() { w.set.Paused = true })
 			time.Sleep(10 * time.Minute)

@@ -14,21 +14,21 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// compareReplicas brings the comparisons of the facts up to date. The ConfigMap is read only once: an observation cannot
+// compareReplicas brings the comparisons of the snapshot up to date. The ConfigMap is read only once: an observation cannot
 // be repeated, so it must count even if it could not be stored.
-func (l *loop) compareReplicas(ctx context.Context, p topology.Picture, began time.Time) {
+func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, began time.Time) {
 	if l.comparisons == nil {
-		if l.facts.NoState != "" {
+		if l.snapshot.NoState != "" {
 			return
 		}
-		l.comparisons = new(l.facts.Comparisons)
+		l.comparisons = new(l.snapshot.Comparisons)
 	}
 	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
-		Picture: p, Began: began, Copying: l.facts.Copying,
-		Reader: func(id clusterapi.PeerID) compare.Reader { return l.o.Peer(l.pods[id]) },
+		Cluster: p, Began: began, Copying: l.snapshot.Copying,
+		Reader: func(id clusterapi.PeerID) compare.Reader { return l.options.Peer(l.pods[id]) },
 	})
-	l.facts.Comparisons = *l.comparisons
-	if l.comparisons.String() == l.facts.State[consistency.Key] || l.facts.NoState != "" {
+	l.snapshot.Comparisons = *l.comparisons
+	if l.comparisons.String() == l.snapshot.State[consistency.Key] || l.snapshot.NoState != "" {
 		return
 	}
 	if err := l.storeComparisons(ctx, *l.comparisons); err != nil {
@@ -39,20 +39,20 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.Picture, began ti
 }
 
 func (l *loop) storeComparisons(ctx context.Context, s consistency.State) error {
-	return l.o.Store.UpdateState(ctx, func(data map[string]string) {
+	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
 		if data[consistency.Key] = s.String(); data[consistency.Key] == "" {
 			delete(data, consistency.Key)
 		}
 	})
 }
 
-// rememberTransfer stores the transfer of a move before it begins, and returns the comparisons that hold if it does begin.
+// storeTransfer stores the transfer of a move before it begins, and returns the comparisons that hold if it does begin.
 // Without the ConfigMap, nothing begins that ends with the loss of an Active replica.
-func (l *loop) rememberTransfer(ctx context.Context, p topology.Picture, m plan.Move) (*consistency.State, error) {
+func (l *loop) storeTransfer(ctx context.Context, p topology.ClusterState, m plan.Move) (*consistency.State, error) {
 	destructive := m.Kind == plan.MoveShard || m.Kind == plan.ReplicateShard && m.Overwrites || m.Kind == plan.DropReplica && p.Live(m.From)
 	switch {
 	case l.comparisons == nil && destructive:
-		return nil, errors.New("it is unknown which replicas have yet to be compared: " + l.facts.NoState)
+		return nil, errors.New("it is unknown which replicas have yet to be compared: " + l.snapshot.NoState)
 	case l.comparisons == nil || m.Method == "":
 		return l.comparisons, nil
 	}
@@ -64,7 +64,7 @@ func (l *loop) rememberTransfer(ctx context.Context, p topology.Picture, m plan.
 }
 
 // comparisonNotes reports the replicas that differ or cannot be compared.
-func comparisonNotes(f Facts, p topology.Picture) (notes []Note) {
+func comparisonNotes(f Snapshot, p topology.ClusterState) (notes []Note) {
 	for _, d := range f.Comparisons.Differences {
 		notes = append(notes, Note{Reason: ReplicasDiffer, Subject: d.Shard.String(), Warning: true, Text: fmt.Sprintf(
 			"the replicas of shard %s differ in at least %d points: see how with shepherd compare %s, and choose the right one with shepherd repair", d.Shard, d.Points, d.Shard)})
@@ -81,8 +81,8 @@ func comparisonNotes(f Facts, p topology.Picture) (notes []Note) {
 	return notes
 }
 
-// Whole is topology.Picture.Whole with what the comparisons show.
-func (f Facts) Whole(p topology.Picture) (bool, []string) {
+// Whole is topology.ClusterState.Whole with what the comparisons show.
+func (f Snapshot) Whole(p topology.ClusterState) (bool, []string) {
 	_, reasons := p.Whole()
 	for _, r := range f.Comparisons.Received() {
 		if shard, _ := p.Shard(r.Shard.Collection, r.Shard.Shard); r.Stage != plan.Requested && len(shard.Transfers) == 0 {

@@ -22,7 +22,7 @@ type condition struct {
 
 type conditionKind int
 
-// Kinds of conditions. Only a look that sees a leader can confirm the first two.
+// Kinds of conditions. Only an observation that sees a leader can confirm the first two.
 const (
 	conditionMove    conditionKind = iota // a move of the plan: its reason and shard; its peers are separate conditions
 	conditionTask                         // a task, by its text
@@ -39,8 +39,8 @@ const (
 	conditionStuck                        // a transfer of the shard, by its text, has a peer that is not live
 )
 
-// holds reports whether the picture confirms a condition. It does not handle moves and tasks.
-func (g condition) holds(f Facts, p topology.Picture, w plan.Goal) bool {
+// holds reports whether the cluster state confirms a condition. It does not handle moves and tasks.
+func (g condition) holds(f Snapshot, p topology.ClusterState, w plan.Goal) bool {
 	switch g.kind {
 	case conditionRelease:
 		return g == releaseOf(f)
@@ -72,12 +72,12 @@ func (g condition) holds(f Facts, p topology.Picture, w plan.Goal) bool {
 	}
 }
 
-func releaseOf(f Facts) condition {
+func releaseOf(f Snapshot) condition {
 	return condition{kind: conditionRelease, text: fmt.Sprint(f.StatefulSet.UID, " ", f.StatefulSet.Replicas)}
 }
 
 // wholeOf returns the condition for changes that depend on all peers at once.
-func wholeOf(f Facts, p topology.Picture, w plan.Goal) condition {
+func wholeOf(f Snapshot, p topology.ClusterState, w plan.Goal) condition {
 	var joined, silent []clusterapi.PeerID
 	for _, m := range p.Members {
 		if p.Joined(m.ID) {
@@ -87,12 +87,12 @@ func wholeOf(f Facts, p topology.Picture, w plan.Goal) condition {
 			}
 		}
 	}
-	return condition{kind: conditionWhole, text: fmt.Sprint(releaseOf(f).text, joined, silent, sorted(w.Leaving), sorted(w.Lost), sorted(w.Targets), shardNames(f.GivenUp))}
+	return condition{kind: conditionWhole, text: fmt.Sprint(releaseOf(f).text, joined, silent, sorted(w.Leaving), sorted(w.Lost), sorted(w.Targets), ShardNames(f.GivenUp))}
 }
 
 func sorted(set map[clusterapi.PeerID]bool) []clusterapi.PeerID { return slices.Sorted(maps.Keys(set)) }
 
-func stuckTransfers(p topology.Picture) []condition {
+func stuckTransfers(p topology.ClusterState) []condition {
 	var list []condition
 	for key := range ages(p, nil) {
 		if !p.Live(key.from) || !p.Live(key.to) {
@@ -109,16 +109,16 @@ func (k transferKey) stuck() condition {
 // balancing is the condition of every move for balance: the plan contains such moves.
 var balancing = condition{kind: conditionMove, text: plan.WhyBalance}
 
-// rests returns the conditions that a move depends on: it needs all of all, and a drop needs one of keepers.
+// preconditions returns the conditions that a move depends on: it needs all of all, and a drop needs one of keepers.
 //
-// One condition is that the plan contains the move: after a look whose plan does not contain it, the count starts
-// over. Each peer of the move is another condition. The target of a move may differ between looks, because the plan
-// adapts to changes; but it must have been a possible target at enough looks, and the source must have had its Active
-// replica at as many. The shard that is moved for balance may also differ between looks.
+// One condition is that the plan contains the move: after an observation whose plan does not contain it, the count starts
+// over. Each peer of the move is another condition. The target of a move may differ between observations, because the plan
+// adapts to changes; but it must have been a possible target at enough observations, and the source must have had its Active
+// replica at as many. The shard that is moved for balance may also differ between observations.
 //
-// A change that is made because a peer is lost depends on that, also at looks without a leader: if the peer answers
+// A change that is made because a peer is lost depends on that, also at observations without a leader: if the peer answers
 // after all, the change must wait.
-func rests(f Facts, p topology.Picture, w plan.Goal, m plan.Move) (all, keepers []condition) {
+func preconditions(f Snapshot, p topology.ClusterState, w plan.Goal, m plan.Move) (all, keepers []condition) {
 	kind, from := string(m.Kind), m.From
 	if m.Kind == plan.ReplicateShard || m.Kind == plan.MoveShard {
 		kind, from = "copy", 0
@@ -159,49 +159,49 @@ func rests(f Facts, p topology.Picture, w plan.Goal, m plan.Move) (all, keepers 
 	return all, keepers
 }
 
-// conditions confirms the conditions of changes by several consecutive looks.
+// conditions confirms the conditions of changes by several consecutive observations.
 //
-// A look that does not reach Kubernetes or sees no leader plans nothing. Such looks may alternate with others while a
-// removed peer stands for election, and only a change ends that. So they do not reset the counts of the looks between
-// them. That is safe: a change is made only on a look that sees a leader and agreement, after as many such looks as
-// usual, all of which planned the change. What a look without a leader does see still counts against a change, and at
-// most a few such looks lie between two that count.
+// An observation that does not reach Kubernetes or sees no leader plans nothing. Such observations may alternate with others while a
+// removed peer stands for election, and only a change ends that. So they do not reset the counts of the observations between
+// them. That is safe: a change is made only on an observation that sees a leader and agreement, after as many such observations as
+// usual, all of which planned the change. What an observation without a leader does see still counts against a change, and at
+// most a few such observations lie between two that count.
 type conditions struct {
 	confirm   act.Confirm[condition]
 	confirmed map[condition]bool
 }
 
-// see counts a look that can plan changes. drains are the known drains. While a shard moves for balance, nothing else
+// observe counts an observation that can plan changes. drains are the known drains. While a shard moves for balance, nothing else
 // is planned, so moving counts as a planned move.
-func (g *conditions) see(f Facts, p topology.Picture, o Outlook, drains map[clusterapi.PeerID]*drain, moving bool) {
-	now := map[condition]bool{releaseOf(f): true, wholeOf(f, p, o.Goal): true, balancing: moving}
-	// The peers of a move may differ at the next look, so count all peers that are possible.
+func (g *conditions) observe(f Snapshot, p topology.ClusterState, d Decision, drains map[clusterapi.PeerID]*drain, moving bool) {
+	now := map[condition]bool{releaseOf(f): true, wholeOf(f, p, d.Goal): true, balancing: moving}
+	// The peers of a move may differ at the next observation, so count all peers that are possible.
 	for _, m := range p.Members {
 		for _, one := range []condition{
 			{kind: conditionTarget, peer: m.ID}, {kind: conditionLive, peer: m.ID}, {kind: conditionAway, peer: m.ID}, {kind: conditionLost, peer: m.ID},
 		} {
-			now[one] = one.holds(f, p, o.Goal)
+			now[one] = one.holds(f, p, d.Goal)
 		}
 	}
-	for _, m := range o.Plan.Moves {
+	for _, m := range d.Plan.Moves {
 		shard, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
 		for _, r := range shard.Replicas {
 			one := condition{kind: conditionActive, peer: r.Peer, shard: m.Shard}
-			now[one] = one.holds(f, p, o.Goal)
+			now[one] = one.holds(f, p, d.Goal)
 		}
-		all, _ := rests(f, p, o.Goal, m)
+		all, _ := preconditions(f, p, d.Goal, m)
 		for _, one := range all {
-			now[one] = one.kind == conditionMove || one.holds(f, p, o.Goal)
+			now[one] = one.kind == conditionMove || one.holds(f, p, d.Goal)
 		}
 	}
-	for _, task := range o.Tasks {
+	for _, task := range d.Tasks {
 		now[condition{kind: conditionTask, text: task.Text}] = true
 	}
-	for id := range o.Goal.Leaving {
+	for id := range d.Goal.Leaving {
 		now[condition{kind: conditionLeaves, peer: id}] = true
 	}
 	for id := range drains {
-		if !o.Goal.Leaving[id] {
+		if !d.Goal.Leaving[id] {
 			now[condition{kind: conditionStays, peer: id}] = true
 		}
 	}
@@ -212,35 +212,35 @@ func (g *conditions) see(f Facts, p topology.Picture, o Outlook, drains map[clus
 	g.confirmed = g.confirm.Observe(slices.Collect(maps.Keys(now))...)
 }
 
-// leaderless counts a look that sees no leader.
-func (g *conditions) leaderless(f Facts, p topology.Picture, w plan.Goal) {
+// leaderless counts an observation that sees no leader.
+func (g *conditions) leaderless(f Snapshot, p topology.ClusterState, w plan.Goal) {
 	g.confirmed = nil
 	g.confirm.Blind(func(one condition) bool {
 		return one.kind != conditionMove && one.kind != conditionTask && !one.holds(f, p, w)
 	})
 }
 
-// blind counts a look that does not reach Kubernetes.
-func (g *conditions) blind() {
+// onAPIError counts an observation that does not reach Kubernetes.
+func (g *conditions) onAPIError() {
 	g.confirmed = nil
 	g.confirm.Blind(func(condition) bool { return false })
 }
 
-// none counts a look at which no change is allowed.
+// none counts an observation at which no change is allowed.
 func (g *conditions) none() { g.confirmed = g.confirm.Observe() }
 
 // moves returns the moves of the last plan that may begin now: no other move must precede them, and their conditions
 // are confirmed.
-func (g *conditions) moves(f Facts, p topology.Picture, o Outlook) []plan.Move {
-	return slices.DeleteFunc(o.Plan.Now(), func(m plan.Move) bool {
-		all, keepers := rests(f, p, o.Goal, m)
+func (g *conditions) moves(f Snapshot, p topology.ClusterState, d Decision) []plan.Move {
+	return slices.DeleteFunc(d.Plan.Now(), func(m plan.Move) bool {
+		all, keepers := preconditions(f, p, d.Goal, m)
 		unconfirmed := func(one condition) bool { return !g.confirmed[one] }
 		return slices.ContainsFunc(all, unconfirmed) || m.Kind == plan.DropReplica && !slices.ContainsFunc(keepers, func(one condition) bool { return g.confirmed[one] })
 	})
 }
 
 // tasks returns the confirmed tasks of the list.
-func (g *conditions) tasks(f Facts, list []Task) []Task {
+func (g *conditions) tasks(f Snapshot, list []Task) []Task {
 	return slices.DeleteFunc(slices.Clone(list), func(c Task) bool {
 		return !g.confirmed[releaseOf(f)] || !g.confirmed[condition{kind: conditionTask, text: c.Text}]
 	})

@@ -17,11 +17,11 @@ func TestConditions(t *testing.T) {
 	type look = func(s *scene)
 	well := func(*scene) {}
 	leaderless := func(s *scene) {
-		for i := range s.views {
-			s.views[i].Cluster.Raft.Leader = 0
+		for i := range s.Views {
+			s.Views[i].Cluster.Raft.Leader = 0
 		}
 	}
-	silent := func(ordinal int) look { return func(s *scene) { s.silence(ordinal) } }
+	silent := func(ordinal int) look { return func(s *scene) { s.Silence(ordinal) } }
 	both := func(looks ...look) look {
 		return func(s *scene) {
 			for _, change := range looks {
@@ -31,22 +31,22 @@ func TestConditions(t *testing.T) {
 	}
 	stays := func(s *scene) { s.f.StatefulSet.Replicas = 4 }
 	// single has the leaving peer hold the only copy.
-	single := func(s *scene) { s.factor = 1; s.hold("c", 104) }
+	single := func(s *scene) { s.Factor = 1; s.Hold("c", 104) }
 	unready := func(ordinal int) look { return func(s *scene) { s.f.Pods[ordinal].Ready = false } }
 	dead := func(ordinal int) look {
 		return func(s *scene) {
-			for i, r := range s.replicas["c"] {
+			for i, r := range s.Replicas["c"] {
 				if r.Peer == clusterapi.PeerID(101+ordinal) {
-					s.replicas["c"][i].State = clusterapi.Dead
+					s.Replicas["c"][i].State = clusterapi.Dead
 				}
 			}
 		}
 	}
-	untold := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.hold("c", 101, 102); s.forgetUntold(104) }
-	enough := func(s *scene) { s.hold("c", 101, 102, 104) }
-	removable := func(s *scene) { s.hold("c", 101, 102) }
-	balance := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.factor = 1; s.hold("c", 101); s.hold("d", 101) }
-	other := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.factor = 1; s.hold("e", 101); s.hold("f", 101) }
+	untold := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.Hold("c", 101, 102); s.RemoveUnnoticed(104) }
+	enough := func(s *scene) { s.Hold("c", 101, 102, 104) }
+	removable := func(s *scene) { s.Hold("c", 101, 102) }
+	balance := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.Factor = 1; s.Hold("c", 101); s.Hold("d", 101) }
+	other := func(s *scene) { s.f.StatefulSet.Replicas = 4; s.Factor = 1; s.Hold("e", 101); s.Hold("f", 101) }
 	var away look // Kubernetes does not answer
 	const never = -1
 	for _, c := range []struct {
@@ -87,21 +87,21 @@ func TestConditions(t *testing.T) {
 			first := never
 			for i, change := range c.looks {
 				if change == nil {
-					g.blind()
+					g.onAPIError()
 					continue
 				}
 				s := wellScene(4)
 				s.f.StatefulSet.Replicas = 3
-				s.hold("c", 101, 104)
+				s.Hold("c", 101, 104)
 				change(s)
-				p := s.picture()
+				p := s.State()
 				o := Next(s.f, p, Settings{Strategy: plan.Count})
 				if o.Leaderless {
 					g.leaderless(s.f, p, o.Goal)
 					assert.Empty(t, o.Plan.Moves)
 				} else {
 					assert.Empty(t, o.Held)
-					g.see(s.f, p, o, nil, false)
+					g.observe(s.f, p, o, nil, false)
 				}
 				if done := len(g.moves(s.f, p, o)) + len(g.tasks(s.f, o.Tasks)); done > 0 && first == never {
 					first = i + 1
@@ -119,16 +119,16 @@ func TestADropNeedsOneCopyThatIsThereEachTime(t *testing.T) {
 		g := conditions{confirm: act.Confirm[condition]{Needed: needed}}
 		for i := range 6 {
 			s := wellScene(4)
-			s.f.StatefulSet.Replicas, s.factor = 3, 1
-			s.hold("c", 101, 102, 104)
-			for at, r := range s.replicas["c"] {
+			s.f.StatefulSet.Replicas, s.Factor = 3, 1
+			s.Hold("c", 101, 102, 104)
+			for at, r := range s.Replicas["c"] {
 				if r.Peer != keeper(i) && r.Peer != 104 {
-					s.replicas["c"][at].State = clusterapi.Dead
+					s.Replicas["c"][at].State = clusterapi.Dead
 				}
 			}
-			p := s.picture()
+			p := s.State()
 			o := Next(s.f, p, Settings{})
-			g.see(s.f, p, o, nil, false)
+			g.observe(s.f, p, o, nil, false)
 			if len(o.Plan.Now()) == 1 && o.Plan.Now()[0].Kind == plan.DropReplica {
 				planned++
 			}

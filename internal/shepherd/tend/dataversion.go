@@ -12,7 +12,7 @@ import (
 // markVersions writes the version of the servers on the claims when an upgrade is over: every server runs it, all
 // shards are whole, and no rollout is under way. From then on `shepherd start` refuses an older server. Until then the
 // upgrade can be turned back. The mark never goes back by itself, because the data does not either.
-func markVersions(f Facts, p topology.Picture) []Task {
+func markVersions(f Snapshot, p topology.ClusterState) []Task {
 	version := oldestServer(p)
 	if !version.Known() || f.StatefulSet.Updating {
 		return nil
@@ -39,7 +39,7 @@ func markVersions(f Facts, p topology.Picture) []Task {
 
 // oldestServer returns the oldest version that a member runs; it is unknown if one of them does not say its version
 // now.
-func oldestServer(p topology.Picture) serverversion.Minor {
+func oldestServer(p topology.ClusterState) serverversion.Minor {
 	var oldest serverversion.Minor
 	for _, m := range p.Members {
 		if !p.Joined(m.ID) {
@@ -60,7 +60,7 @@ func oldestServer(p topology.Picture) serverversion.Minor {
 // until the claims say so too, because the entry stays in the consensus log: a server before 1.19 that reads it later
 // leaves the consensus for good. It does not wait until all shards are whole: a limit that is too low may be what
 // hinders that.
-func keepQuotas(f Facts, p topology.Picture, wanted *clusterapi.Quotas) []Task {
+func keepQuotas(f Snapshot, p topology.ClusterState, wanted *clusterapi.Quotas) []Task {
 	if wanted == nil || oldestServer(p).Compare(serverversion.Quotas) < 0 || !allThere(f, p) || len(f.Unreadable) > 0 {
 		return nil
 	}
@@ -83,7 +83,7 @@ func keepQuotas(f Facts, p topology.Picture, wanted *clusterapi.Quotas) []Task {
 
 // ignoredLimits reports the collections whose limit on the disk is gone with the upgrade, as long as a server before
 // 1.19 is there to report it, unless the quotas replace it.
-func ignoredLimits(p topology.Picture, quotas *clusterapi.Quotas) []Note {
+func ignoredLimits(p topology.ClusterState, quotas *clusterapi.Quotas) []Note {
 	newer := false
 	for _, m := range p.Members {
 		newer = newer || p.Joined(m.ID) && serverversion.Parse(m.Version).Compare(serverversion.Quotas) >= 0
@@ -93,12 +93,12 @@ func ignoredLimits(p topology.Picture, quotas *clusterapi.Quotas) []Note {
 		return nil
 	}
 	return []Note{{Reason: LimitIgnored, Subject: "disk", Warning: true, Text: fmt.Sprintf("servers from Qdrant %s on ignore the disk limit that strict mode sets in the collections %s: "+
-		"set quotas.maxDiskUsagePercent and quotas.enabled=true, which hold for all collections", serverversion.Quotas, FirstNames(names, mostNames))}}
+		"set quotas.maxDiskUsagePercent and quotas.enabled=true, which hold for all collections", serverversion.Quotas, FirstNames(names, MostNames))}}
 }
 
 // LimitedCollections returns the collections in which strict mode limits the use of the disk, by the word of servers
 // before 1.19.
-func LimitedCollections(p topology.Picture) []string {
+func LimitedCollections(p topology.ClusterState) []string {
 	var names []string
 	for _, c := range p.Collections {
 		if c.DiskLimit > 0 {

@@ -18,9 +18,9 @@ var ninety = clusterapi.Quotas{Enabled: true, Disk: 90}
 // upgraded is a cluster that runs 1.19 as its claims say, with the same quotas on all servers.
 func upgraded(quotas clusterapi.Quotas) *scene {
 	s := wellScene(3)
-	s.versions, s.quotas = map[int]string{}, map[int]*clusterapi.Quota{}
+	s.Versions, s.Quotas = map[int]string{}, map[int]*clusterapi.Quota{}
 	for ordinal := range 3 {
-		s.versions[ordinal], s.quotas[ordinal] = "1.19.0", &clusterapi.Quota{Limits: quotas}
+		s.Versions[ordinal], s.Quotas[ordinal] = "1.19.0", &clusterapi.Quota{Limits: quotas}
 		s.f.Claims[ordinal].Version = serverversion.Parse("1.19")
 	}
 	return s
@@ -36,7 +36,7 @@ func TestVersionMarks(t *testing.T) {
 		want   map[int]string
 	}{
 		{"all are upgraded", func(*scene) {}, all},
-		{"another patch", func(s *scene) { s.versions[1] = "1.19.7" }, all},
+		{"another patch", func(s *scene) { s.Versions[1] = "1.19.7" }, all},
 		{"marked already", func(s *scene) {
 			for i := range s.f.Claims {
 				s.f.Claims[i].Version = serverversion.Parse("1.19")
@@ -47,17 +47,17 @@ func TestVersionMarks(t *testing.T) {
 				s.f.Claims[i].Version = serverversion.Parse("1.19")
 			}
 		}, map[int]string{2: "1.19"}},
-		{"one is older", func(s *scene) { s.versions[0] = "1.18.3" }, nil},
-		{"and has no mark yet", func(s *scene) { s.versions[0], s.f.Claims[0].Version = "1.18.3", serverversion.Minor{} }, map[int]string{0: "1.18"}},
+		{"one is older", func(s *scene) { s.Versions[0] = "1.18.3" }, nil},
+		{"and has no mark yet", func(s *scene) { s.Versions[0], s.f.Claims[0].Version = "1.18.3", serverversion.Minor{} }, map[int]string{0: "1.18"}},
 		{"older servers run on newer data", func(s *scene) {
 			for i := range 3 {
-				s.versions[i], s.f.Claims[i].Version = "1.18.3", serverversion.Parse("1.19")
+				s.Versions[i], s.f.Claims[i].Version = "1.18.3", serverversion.Parse("1.19")
 			}
 		}, nil},
 		{"a rollout is under way", func(s *scene) { s.f.StatefulSet.Updating = true }, nil},
-		{"one does not answer", func(s *scene) { s.silence(2) }, nil},
-		{"one does not say its version", func(s *scene) { s.views[2].StateErr = errNobody }, nil},
-		{"a shard is not whole", func(s *scene) { s.replicas["c"][0].State = clusterapi.Dead }, nil},
+		{"one does not answer", func(s *scene) { s.Silence(2) }, nil},
+		{"one does not say its version", func(s *scene) { s.Views[2].StateErr = errNobody }, nil},
+		{"a shard is not whole", func(s *scene) { s.Replicas["c"][0].State = clusterapi.Dead }, nil},
 		{"a pod is starting", func(s *scene) { s.f.Pods[2].Starting = true }, nil},
 		{"a claim of another peer", func(s *scene) { s.f.Claims[2].Peer = 7 }, map[int]string{0: "1.19", 1: "1.19"}},
 	} {
@@ -69,7 +69,7 @@ func TestVersionMarks(t *testing.T) {
 			}
 			c.change(s)
 			var got map[int]string
-			for _, task := range markVersions(s.f, s.picture()) {
+			for _, task := range markVersions(s.f, s.State()) {
 				if got == nil {
 					got = map[int]string{}
 				}
@@ -94,24 +94,24 @@ func TestKeepQuotas(t *testing.T) {
 		{"the same", func(*scene) {}, &ninety, false},
 		{"nobody manages them", func(*scene) {}, nil, false},
 		{"switched off", func(*scene) {}, &clusterapi.Quotas{}, true},
-		{"one server has missed them", func(s *scene) { s.quotas[2] = &clusterapi.Quota{} }, &ninety, true},
-		{"one server is older", func(s *scene) { s.versions[1] = "1.18.3" }, &clusterapi.Quotas{}, false},
+		{"one server has missed them", func(s *scene) { s.Quotas[2] = &clusterapi.Quota{} }, &ninety, true},
+		{"one server is older", func(s *scene) { s.Versions[1] = "1.18.3" }, &clusterapi.Quotas{}, false},
 		{"one claim says that an older server may come back", func(s *scene) { s.f.Claims[1].Version = serverversion.Parse("1.18") }, &clusterapi.Quotas{}, false},
-		{"one server does not answer", func(s *scene) { s.silence(1) }, &clusterapi.Quotas{}, false},
+		{"one server does not answer", func(s *scene) { s.Silence(1) }, &clusterapi.Quotas{}, false},
 		{"one pod is starting", func(s *scene) { s.f.Pods[1].Starting = true }, &clusterapi.Quotas{}, false},
 		{"one claim cannot be read", func(s *scene) { s.garble(1) }, &clusterapi.Quotas{}, false},
-		{"the key may not see them", func(s *scene) { s.quotas[0] = nil }, &clusterapi.Quotas{}, false},
+		{"the key may not see them", func(s *scene) { s.Quotas[0] = nil }, &clusterapi.Quotas{}, false},
 		{"a shard is Dead because its server is full", func(s *scene) {
-			s.quotas[0] = &clusterapi.Quota{Limits: ninety}
-			s.quotas[0].Exceeded.Disk = true
-			s.replicas["c"][0].State = clusterapi.Dead
+			s.Quotas[0] = &clusterapi.Quota{Limits: ninety}
+			s.Quotas[0].Exceeded.Disk = true
+			s.Replicas["c"][0].State = clusterapi.Dead
 		}, &clusterapi.Quotas{Enabled: true, Disk: 95}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s := upgraded(ninety)
 			c.change(s)
-			list := keepQuotas(s.f, s.picture(), c.wanted)
+			list := keepQuotas(s.f, s.State(), c.wanted)
 			assert.Equal(t, c.sets, len(list) == 1, list)
 		})
 	}
@@ -120,8 +120,8 @@ func TestKeepQuotas(t *testing.T) {
 func TestIgnoredLimits(t *testing.T) {
 	t.Parallel()
 	s := upgraded(clusterapi.Quotas{})
-	s.limit, s.versions = 90, map[int]string{0: "1.18.3", 1: "1.18.3", 2: "1.19.0"}
-	p := s.picture()
+	s.DiskLimit, s.Versions = 90, map[int]string{0: "1.18.3", 1: "1.18.3", 2: "1.19.0"}
+	p := s.State()
 	notes := ignoredLimits(p, nil)
 	assert.Len(t, notes, 1)
 	assert.Contains(t, notes[0].Text, "in the collections c: set quotas.maxDiskUsagePercent")
@@ -129,8 +129,8 @@ func TestIgnoredLimits(t *testing.T) {
 	assert.Empty(t, ignoredLimits(p, &ninety), "they replace the limit")
 
 	s = wellScene(3)
-	s.limit = 90
-	assert.Empty(t, ignoredLimits(s.picture(), nil), "servers of 1.18 enforce it")
+	s.DiskLimit = 90
+	assert.Empty(t, ignoredLimits(s.State(), nil), "servers of 1.18 enforce it")
 }
 
 // TestAnUpgrade: the servers are upgraded one after another, from the last to the first.
@@ -164,7 +164,7 @@ func TestAnUpgrade(t *testing.T) {
 		}
 		w.calm()
 		assert.Len(t, w.cluster.Changes(), 1, "once")
-		for _, m := range w.picture().Members {
+		for _, m := range w.clusterState().Members {
 			assert.Equal(t, ninety, m.Quota.Limits)
 		}
 		w.eventually("it is told", func() bool {

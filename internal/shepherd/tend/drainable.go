@@ -14,7 +14,7 @@ const (
 	// large one end. It is a fifth of what a common cloud disk writes (AWS gp3: 125 MiB/s), because the receiving
 	// server writes a shard twice and serves requests meanwhile.
 	AssumedSpeed = 25 << 20
-	// perShard is what a transfer takes however small the shard is: some rounds of the consensus, and two looks of
+	// perShard is what a transfer takes however small the shard is: some rounds of the consensus, and two observations of
 	// tend.
 	perShard = 2 * time.Second
 	// largeShard is the smallest size of a shard whose transfer says something about the speed.
@@ -24,7 +24,7 @@ const (
 // drainable returns the smallest number of pods to which the StatefulSet may be scaled now. The pods above are drained
 // already, or their drain takes half of their grace periods at most; the other half is for what is slower than
 // expected, or fails and is tried again.
-func drainable(f Facts, p topology.Picture, s Settings, whole bool) int {
+func drainable(f Snapshot, p topology.ClusterState, s Settings, whole bool) int {
 	least, _ := MinReplicas(p)
 	empty := f.StatefulSet.Replicas
 	for empty > least && drainedAbove(p, empty-1) {
@@ -43,7 +43,7 @@ func drainable(f Facts, p topology.Picture, s Settings, whole bool) int {
 }
 
 // emptyAbove returns the peers above a number of pods, and whether all of them are empty.
-func emptyAbove(p topology.Picture, pods int) (above []clusterapi.PeerID, empty bool) {
+func emptyAbove(p topology.ClusterState, pods int) (above []clusterapi.PeerID, empty bool) {
 	for _, m := range p.Members {
 		if m.Ordinal < pods || !p.Joined(m.ID) {
 			continue
@@ -58,7 +58,7 @@ func emptyAbove(p topology.Picture, pods int) (above []clusterapi.PeerID, empty 
 
 // noQuorumWithout returns a sentence if the cluster would have no quorum without the peers, which then could not even
 // be removed; otherwise "".
-func noQuorumWithout(p topology.Picture, peers []clusterapi.PeerID) string {
+func noQuorumWithout(p topology.ClusterState, peers []clusterapi.PeerID) string {
 	if working, voters := p.Voters(peers...); 2*working <= voters {
 		return fmt.Sprintf("without the pods above, only %d of %d voters would answer, and the cluster would have no quorum", working, voters)
 	}
@@ -66,14 +66,14 @@ func noQuorumWithout(p topology.Picture, peers []clusterapi.PeerID) string {
 }
 
 // drainedAbove reports whether the cluster can do without the pods above a number at once.
-func drainedAbove(p topology.Picture, pods int) bool {
+func drainedAbove(p topology.ClusterState, pods int) bool {
 	above, empty := emptyAbove(p, pods)
 	return empty && noQuorumWithout(p, above) == ""
 }
 
 // drainedInTime returns the smallest number of pods, from least to pods, above which the drain of all others takes half
 // of their grace periods at most.
-func drainedInTime(f Facts, p topology.Picture, pods, least int) int {
+func drainedInTime(f Snapshot, p topology.ClusterState, pods, least int) int {
 	times := drainTimes(f, p)
 	total, grace := time.Duration(0), time.Duration(math.MaxInt64)
 	for ; pods > least; pods-- {
@@ -82,7 +82,7 @@ func drainedInTime(f Facts, p topology.Picture, pods, least int) int {
 				total += times[m.ID]
 			}
 		}
-		pod, _ := f.pod(pods - 1)
+		pod, _ := f.Pod(pods - 1)
 		if grace = min(grace, pod.Grace); total > grace/2 {
 			break
 		}
@@ -91,7 +91,7 @@ func drainedInTime(f Facts, p topology.Picture, pods, least int) int {
 }
 
 // drainTimes returns how long it takes to move the replicas off each peer, one after another.
-func drainTimes(f Facts, p topology.Picture) map[clusterapi.PeerID]time.Duration {
+func drainTimes(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]time.Duration {
 	speed := f.Speed
 	if speed == 0 {
 		speed = AssumedSpeed
@@ -114,8 +114,8 @@ func TransferTime(bytes int64, speed float64) time.Duration {
 
 // possible reports whether the pods above the number could be drained: the others have room for their shards, and the
 // cluster keeps its quorum.
-func possible(f Facts, p topology.Picture, s Settings, pods int) bool {
-	f.StatefulSet.Replicas, f.Scale, f.Wish = pods, ScaleRequest{}, 0
-	o := Next(f, p, s)
-	return o.Held == "" && len(o.Plan.Blocked) == 0
+func possible(f Snapshot, p topology.ClusterState, s Settings, pods int) bool {
+	f.StatefulSet.Replicas, f.Scale, f.DesiredReplicas = pods, ScaleRequest{}, 0
+	d := Next(f, p, s)
+	return d.Held == "" && len(d.Plan.Blocked) == 0
 }

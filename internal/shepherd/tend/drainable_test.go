@@ -19,36 +19,36 @@ func TestDrainable(t *testing.T) {
 	const gib = 1 << 30
 	for _, test := range []struct {
 		name   string
-		change func(f *Facts, p *topology.Picture)
+		change func(f *Snapshot, p *topology.ClusterState)
 		want   int
 	}{
-		{"three shards of 10 GiB take 20 minutes, and six take 40", func(*Facts, *topology.Picture) {}, 4},
-		{"transfers were faster", func(f *Facts, _ *topology.Picture) { f.Speed = 100 << 20 }, 1},
-		{"transfers were slower", func(f *Facts, _ *topology.Picture) { f.Speed = 5 << 20 }, 5},
-		{"a pod has a shorter grace period", func(f *Facts, _ *topology.Picture) { f.Pods[4].Grace = time.Minute }, 5},
-		{"a collection needs three peers", func(f *Facts, p *topology.Picture) {
+		{"three shards of 10 GiB take 20 minutes, and six take 40", func(*Snapshot, *topology.ClusterState) {}, 4},
+		{"transfers were faster", func(f *Snapshot, _ *topology.ClusterState) { f.Speed = 100 << 20 }, 1},
+		{"transfers were slower", func(f *Snapshot, _ *topology.ClusterState) { f.Speed = 5 << 20 }, 5},
+		{"a pod has a shorter grace period", func(f *Snapshot, _ *topology.ClusterState) { f.Pods[4].Grace = time.Minute }, 5},
+		{"a collection needs three peers", func(f *Snapshot, p *topology.ClusterState) {
 			f.Speed, p.Collections = 100<<20, append(p.Collections, topology.Collection{Name: "d", ReplicationFactor: 3})
 		}, 3},
-		{"no other pod has room for the shards", func(f *Facts, _ *topology.Picture) {
+		{"no other pod has room for the shards", func(f *Snapshot, _ *topology.ClusterState) {
 			for i := range f.Claims {
 				f.Claims[i].Free, f.Claims[i].Size = gib, 100*gib
 			}
 		}, 5},
-		{"nobody would drain it", func(f *Facts, _ *topology.Picture) { f.StatefulSet.Paused = true }, 5},
-		{"the last pods are empty, and a shard is not whole", func(_ *Facts, p *topology.Picture) {
+		{"nobody would drain it", func(f *Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, 5},
+		{"the last pods are empty, and a shard is not whole", func(_ *Snapshot, p *topology.ClusterState) {
 			for i := range p.Collections[0].Shards {
 				p.Collections[0].Shards[i].Replicas[0].Peer = 101
 			}
 			p.Collections[0].Shards[0].Replicas[0].State = clusterapi.Dead
 		}, 1},
-		{"a shard is not whole, and the others are not drained", func(_ *Facts, p *topology.Picture) {
+		{"a shard is not whole, and the others are not drained", func(_ *Snapshot, p *topology.ClusterState) {
 			p.Collections[0].Shards[0].Replicas[0].State = clusterapi.Dead
 		}, 5},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(5)
-			p := s.picture()
+			p := s.State()
 			p.Collections = []topology.Collection{{Name: "c", ReplicationFactor: 1}}
 			for id := range clusterapi.ShardID(15) {
 				p.Collections[0].Shards = append(p.Collections[0].Shards, topology.Shard{ID: id, Agreed: true, Replicas: []topology.Replica{
@@ -88,10 +88,10 @@ func TestTheGuardIsLoosenedSlowly(t *testing.T) {
 	w := newFixture(t, 1, qdranttest.Options{})
 	l, err := newLoop(w.options())
 	assert.NoError(t, err)
-	l.facts.StatefulSet = kube.StatefulSet{Replicas: 5}
+	l.snapshot.StatefulSet = kube.StatefulSet{Replicas: 5}
 	tell := func(g Guard) string {
-		l.facts.State, _ = w.State(t.Context())
-		l.keepGuard(t.Context(), g, time.Now())
+		l.snapshot.State, _ = w.State(t.Context())
+		l.reconcileGuard(t.Context(), g, time.Now())
 		return w.kept(KeyWhole) + " " + w.kept(KeyDrainable)
 	}
 	assert.Equal(t, "false 5", tell(Guard{MinReplicas: 1, Drainable: 3}))
@@ -102,6 +102,6 @@ func TestTheGuardIsLoosenedSlowly(t *testing.T) {
 	assert.Equal(t, "false 4", tell(Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
 	assert.Equal(t, "true 2", tell(Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
 	assert.Equal(t, "false ", tell(Guard{MinReplicas: 1}))
-	l.o.Leading = func() bool { return false }
+	l.options.Leading = func() bool { return false }
 	assert.Equal(t, "false ", tell(Guard{MinReplicas: 1, Drainable: 5}), "another process writes it")
 }

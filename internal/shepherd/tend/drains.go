@@ -23,8 +23,8 @@ type drain struct {
 	failed bool
 }
 
-// tellDrains logs the start, the progress and the end of each drain.
-func (l *loop) tellDrains(ctx context.Context, p topology.Picture, leaving map[clusterapi.PeerID]bool) {
+// reportDrains logs the start, the progress and the end of each drain.
+func (l *loop) reportDrains(ctx context.Context, p topology.ClusterState, leaving map[clusterapi.PeerID]bool) {
 	for _, id := range slices.Sorted(maps.Keys(leaving)) {
 		left := len(p.Replicas(id))
 		d, known := l.drains[id]
@@ -40,7 +40,7 @@ func (l *loop) tellDrains(ctx context.Context, p topology.Picture, leaving map[c
 		}
 		if left != d.left {
 			d.left, d.all = left, max(d.all, left)
-			l.o.Log.InfoContext(ctx, "draining", "peer", d.name, "left", left, "of", d.all)
+			l.options.Log.InfoContext(ctx, "draining", "peer", d.name, "left", left, "of", d.all)
 		}
 		l.recordFailedDrain(ctx, p, id, d)
 	}
@@ -51,8 +51,8 @@ func (l *loop) tellDrains(ctx context.Context, p topology.Picture, leaving map[c
 		seconds := p.At.Sub(d.began).Seconds()
 		switch {
 		case d.failed:
-			l.o.Log.InfoContext(ctx, "a peer whose drain failed is no longer leaving", "peer", d.name, "removed", !knownByOthers(p, id))
-		case knownByOthers(p, id):
+			l.options.Log.InfoContext(ctx, "a peer whose drain failed is no longer leaving", "peer", d.name, "removed", !KnownByOthers(p, id))
+		case KnownByOthers(p, id):
 			l.metrics.drains.WithLabelValues(turnedRound).Inc()
 			l.record(ctx, slog.LevelInfo, "DrainTurnedRound", fmt.Sprintf("%s no longer leaves: its drain ended with %d of %d replicas left, after %.1f seconds",
 				d.name, len(p.Replicas(id)), d.all, seconds))
@@ -66,13 +66,13 @@ func (l *loop) tellDrains(ctx context.Context, p topology.Picture, leaving map[c
 
 // recordFailedDrain records that a pod is gone whose peer still has replicas. Once the pod is back, its drain starts
 // again.
-func (l *loop) recordFailedDrain(ctx context.Context, p topology.Picture, id clusterapi.PeerID, d *drain) {
+func (l *loop) recordFailedDrain(ctx context.Context, p topology.ClusterState, id clusterapi.PeerID, d *drain) {
 	m, _ := p.Member(id)
-	_, running := l.facts.pod(m.Ordinal)
+	_, running := l.snapshot.Pod(m.Ordinal)
 	switch {
 	case d.failed && (running || m.Answers):
 		delete(l.drains, id)
-	case m.Ordinal < l.facts.StatefulSet.Replicas: // the pod only restarts: it runs until the StatefulSet is scaled down
+	case m.Ordinal < l.snapshot.StatefulSet.Replicas: // the pod only restarts: it runs until the StatefulSet is scaled down
 	case !d.failed && !running && !m.Answers && d.left > 0:
 		d.failed = true
 		var names []string
@@ -81,12 +81,12 @@ func (l *loop) recordFailedDrain(ctx context.Context, p topology.Picture, id clu
 		}
 		l.metrics.drains.WithLabelValues(failed).Inc()
 		l.record(ctx, slog.LevelWarn, "DrainFailed", fmt.Sprintf("the pod of %s is gone, and %d of %d replicas are left on its volume: %s; scaling up to %d brings them back",
-			d.name, d.left, d.all, FirstNames(names, mostNames), m.Ordinal+1))
+			d.name, d.left, d.all, FirstNames(names, MostNames), m.Ordinal+1))
 	}
 }
 
-// mostNames is how many names a note lists.
-const mostNames = 10
+// MostNames is how many names a note lists.
+const MostNames = 10
 
 // FirstNames returns the first names of a list, at most so many, and how many more there are.
 func FirstNames(names []string, most int) string {
@@ -104,10 +104,10 @@ type rebalance struct {
 	bytes int64
 }
 
-// tellRebalance logs the end of a rebalance: it is finished, or something more urgent interrupted it.
-func (l *loop) tellRebalance(ctx context.Context, p topology.Picture, o Outlook) {
+// reportRebalance logs the end of a rebalance: it is finished, or something more urgent interrupted it.
+func (l *loop) reportRebalance(ctx context.Context, p topology.ClusterState, o Decision) {
 	r := l.rebalance
-	if r == nil || l.facts.Comparisons.Balancing() {
+	if r == nil || l.snapshot.Comparisons.Balancing() {
 		return
 	}
 	for _, f := range l.ongoing {
@@ -121,7 +121,7 @@ func (l *loop) tellRebalance(ctx context.Context, p topology.Picture, o Outlook)
 		}
 	}
 	result, word := finished, "rebalanced"
-	if o.Goal.Strategy != l.o.Settings.Strategy || len(o.Plan.Moves) > 0 || len(o.Plan.Blocked) > 0 {
+	if o.Goal.Strategy != l.options.Settings.Strategy || len(o.Plan.Moves) > 0 || len(o.Plan.Blocked) > 0 {
 		result, word = interrupted, "rebalancing was interrupted"
 	}
 	l.rebalance = nil

@@ -12,8 +12,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Facts holds the state that Kubernetes reports.
-type Facts struct {
+// Snapshot holds the state that Kubernetes reports.
+type Snapshot struct {
 	StatefulSet kube.StatefulSet
 	Pods        []kube.Pod
 	// Claims are the claims whose annotations can be read; Unreadable are the others. What depends on the annotations
@@ -26,18 +26,18 @@ type Facts struct {
 	// Stranded may be a pod whose node is lost. NoNode says why that node could not be read.
 	Stranded Stranded
 	NoNode   string
-	// GivenUp are the shards whose loss a person has accepted, and Overwrite those of them of which also copies that a
+	// GivenUp are the shards whose loss an operator has accepted, and Overwrite those of them of which also copies that a
 	// peer could not load are given up; Unread are the invalid lines of the first list.
 	GivenUp, Overwrite map[plan.ShardName]bool
 	Unread             []string
-	// Scale is what a person has asked for with `shepherd scale`; zero if there is no such request.
+	// Scale is what an operator has asked for with `shepherd scale`; zero if there is no such request.
 	Scale ScaleRequest
-	// Wish is the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
+	// DesiredReplicas is the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
 	// NoWish says why the autoscaler could not be read.
-	Wish   int
-	NoWish string
-	// Made are copies that shepherd made to replace others that still exist.
-	Made plan.Made
+	DesiredReplicas int
+	NoAutoscaler    string
+	// PendingReplacements are copies that shepherd made to replace others that still exist.
+	PendingReplacements plan.PendingReplacements
 	// Comparisons are the replicas that have yet to be compared, and those that differ.
 	Comparisons consistency.State
 	// Avoid are the targets to which a transfer failed a short while ago. This process knows them, not Kubernetes.
@@ -58,9 +58,9 @@ type Facts struct {
 	NoState string
 }
 
-// Gather reads the facts from Kubernetes.
-func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts, error) {
-	var f Facts
+// Gather reads the snapshot from Kubernetes.
+func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Snapshot, error) {
+	var f Snapshot
 	var err error
 	if f.StatefulSet, err = k.StatefulSet(ctx); err != nil {
 		return f, fmt.Errorf("reading the StatefulSet: %w", err)
@@ -68,8 +68,8 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 	if f.Pods, err = k.Pods(ctx); err != nil {
 		return f, fmt.Errorf("reading the pods: %w", err)
 	}
-	if f.Wish, err = k.Wish(ctx); err != nil {
-		f.NoWish = err.Error()
+	if f.DesiredReplicas, err = k.DesiredReplicas(ctx); err != nil {
+		f.NoAutoscaler = err.Error()
 	}
 	claims, err := k.Claims(ctx, ordinals)
 	if err != nil {
@@ -85,8 +85,11 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 	if f.Volumes, err = k.Volumes(ctx); err != nil {
 		return f, fmt.Errorf("reading the volumes: %w", err)
 	}
-	if f.Stranded, err = stranded(ctx, k, f); err != nil {
-		f.NoNode = err.Error()
+	if volume, found := f.StrandedVolume(); found {
+		f.Stranded.Ordinal = volume.Ordinal
+		if f.Stranded.Node, err = k.LocalNode(ctx, volume); err != nil {
+			f.NoNode = err.Error()
+		}
 	}
 	state, err := store.State(ctx)
 	if err != nil {
@@ -97,13 +100,13 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Facts
 	f.Overwrite, _ = ParseLosses(state[KeyAcceptOverwrite])
 	f.Scale = ParseScale(state[KeyScale])
 	f.Replacement = ParseReplacement(state[KeyReplace])
-	f.Made = ParseMade(state[KeyMade])
+	f.PendingReplacements = ParsePendingReplacements(state[KeyPendingReplacements])
 	f.Comparisons = consistency.Parse(state[consistency.Key])
 	return f, nil
 }
 
 // Targets returns the servers to ask: those of all existing pods, and of all pods that should exist.
-func Targets(f Facts, pod func(ordinal int) string, peer func(pod string) Peer) []topology.Target {
+func Targets(f Snapshot, pod func(ordinal int) string, peer func(pod string) Peer) []topology.Target {
 	ordinals := map[int]bool{}
 	for _, p := range f.Pods {
 		if p.Ordinal >= 0 {
@@ -122,7 +125,7 @@ func Targets(f Facts, pod func(ordinal int) string, peer func(pod string) Peer) 
 	return targets
 }
 
-func (f Facts) pod(ordinal int) (kube.Pod, bool) {
+func (f Snapshot) Pod(ordinal int) (kube.Pod, bool) {
 	for _, p := range f.Pods {
 		if p.Ordinal == ordinal {
 			return p, true
@@ -132,7 +135,7 @@ func (f Facts) pod(ordinal int) (kube.Pod, bool) {
 }
 
 // claim returns the claim of an ordinal if its annotations can be read.
-func (f Facts) claim(ordinal int) (kube.Claim, bool) {
+func (f Snapshot) claim(ordinal int) (kube.Claim, bool) {
 	for _, c := range f.Claims {
 		if c.Ordinal == ordinal {
 			return c, true
@@ -142,7 +145,7 @@ func (f Facts) claim(ordinal int) (kube.Claim, bool) {
 }
 
 // dataVolume returns the volume of the data claim of an ordinal.
-func (f Facts) dataVolume(ordinal int) (kube.Volume, bool) {
+func (f Snapshot) dataVolume(ordinal int) (kube.Volume, bool) {
 	for _, v := range f.Volumes {
 		if v.Ordinal == ordinal && v.Template == kube.DataTemplate {
 			return v, true
@@ -152,7 +155,7 @@ func (f Facts) dataVolume(ordinal int) (kube.Volume, bool) {
 }
 
 // unreadable returns why the annotations of an ordinal's claim cannot be read, or "".
-func (f Facts) unreadable(ordinal int) string {
+func (f Snapshot) unreadable(ordinal int) string {
 	for _, c := range f.Unreadable {
 		if c.Ordinal == ordinal {
 			return c.Unreadable
@@ -162,6 +165,6 @@ func (f Facts) unreadable(ordinal int) string {
 }
 
 // zonesKnown reports whether the zones of all pods could be read.
-func (f Facts) zonesKnown() bool {
+func (f Snapshot) zonesKnown() bool {
 	return !slices.ContainsFunc(f.Pods, func(p kube.Pod) bool { return p.ZoneUnknown != "" })
 }

@@ -10,14 +10,14 @@ const liftedFor = 15 * time.Minute
 
 // Fenced reports whether the sidecar of an ordinal says now that its server is fenced. Such a peer has its data, and comes back
 // by itself.
-func (f Facts) Fenced(ordinal int, now time.Time) bool {
+func (f Snapshot) Fenced(ordinal int, now time.Time) bool {
 	claim, _ := f.claim(ordinal)
 	return claim.Isolation.Current(now) && claim.Isolation.IsFenced()
 }
 
-func fenceNotes(f Facts, now time.Time) (notes []Note) {
+func fenceNotes(f Snapshot, now time.Time) (notes []Note) {
 	for _, claim := range f.Claims {
-		pod, found := f.pod(claim.Ordinal)
+		pod, found := f.Pod(claim.Ordinal)
 		switch report := claim.Isolation; {
 		case !found:
 		case f.Fenced(claim.Ordinal, now):

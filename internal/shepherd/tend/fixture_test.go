@@ -177,7 +177,7 @@ func (w *fixture) Pods(context.Context) ([]kube.Pod, error) {
 	return slices.Collect(maps.Values(w.pods)), w.away
 }
 
-func (w *fixture) Wish(context.Context) (int, error) {
+func (w *fixture) DesiredReplicas(context.Context) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.wish, w.away
@@ -380,8 +380,8 @@ func (w *fixture) whole(collection string, shards, copies, below int) bool {
 	return true
 }
 
-// picture is what is seen now.
-func (w *fixture) picture() topology.Picture {
+// clusterState is what is seen now.
+func (w *fixture) clusterState() topology.ClusterState {
 	w.t.Helper()
 	facts, err := Gather(w.t.Context(), w, w, DefaultOrdinals)
 	require.NoError(w.t, err)

@@ -19,11 +19,11 @@ const (
 	filledFor = time.Hour
 )
 
-// fullness knows since when peers are full, and when they last were. A process that has just started knows neither.
-type fullness map[clusterapi.PeerID]struct{ since, last time.Time }
+// quotaHistory knows since when peers are full, and when they last were. A process that has just started knows neither.
+type quotaHistory map[clusterapi.PeerID]struct{ since, last time.Time }
 
-// look records what a picture says. It is called at every look.
-func (f fullness) look(p topology.Picture) {
+// observe records what a cluster state says. It is called at every observation.
+func (f quotaHistory) observe(p topology.ClusterState) {
 	maps.DeleteFunc(f, func(id clusterapi.PeerID, _ struct{ since, last time.Time }) bool { return !knownByAny(p, id) })
 	for _, m := range p.Members {
 		seen := f[m.ID]
@@ -44,7 +44,7 @@ func (f fullness) look(p topology.Picture) {
 }
 
 // forLong returns the peers that have been full for long, and before those that were full a short while ago.
-func (f fullness) forLong(at time.Time) (full, before map[clusterapi.PeerID]bool) {
+func (f quotaHistory) forLong(at time.Time) (full, before map[clusterapi.PeerID]bool) {
 	full, before = map[clusterapi.PeerID]bool{}, map[clusterapi.PeerID]bool{}
 	for id, seen := range f {
 		before[id] = true
@@ -63,7 +63,7 @@ func belowQuota(m topology.Member, room plan.Room) plan.Room {
 
 // fullPeers explains what the others see of a peer that is over its quota: copies that are Dead although its server is
 // well.
-func fullPeers(p topology.Picture) []Note {
+func fullPeers(p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		full := m.Quota.Full()

@@ -15,16 +15,16 @@ import (
 
 // fill has the disk of a server be over its quota.
 func (s *scene) fill(ordinal int) {
-	s.quotas[ordinal] = &clusterapi.Quota{Limits: ninety}
-	s.quotas[ordinal].Exceeded.Disk = true
+	s.Quotas[ordinal] = &clusterapi.Quota{Limits: ninety}
+	s.Quotas[ordinal].Exceeded.Disk = true
 }
 
 func TestAFullPeerIsNoTarget(t *testing.T) {
 	t.Parallel()
 	s := upgraded(ninety)
 	s.fill(2)
-	s.hold("c", 101)
-	o := Next(s.f, s.picture(), Settings{Strategy: plan.Count})
+	s.Hold("c", 101)
+	o := Next(s.f, s.State(), Settings{Strategy: plan.Count})
 	assert.True(t, o.Goal.Full[103] && !o.Goal.Full[102])
 	assert.Equal(t, clusterapi.PeerID(102), o.Plan.Moves[0].To)
 	assert.Equal(t, []Note{{Reason: PeerFull, Subject: "peer 103 (q-2)", Warning: true, Text: "peer 103 (q-2) is over its quota of disk and takes no more data; it serves reads. " +
@@ -47,15 +47,15 @@ func TestRoomBelowTheQuota(t *testing.T) {
 
 func TestFullForLong(t *testing.T) {
 	t.Parallel()
-	f := fullness{}
+	f := quotaHistory{}
 	look := func(at time.Duration, full bool) (relieve, filled bool) {
 		s := upgraded(ninety)
 		if full {
 			s.fill(0)
 		}
-		p := s.picture()
+		p := s.State()
 		p.At = now.Add(at)
-		f.look(p)
+		f.observe(p)
 		all, before := f.forLong(p.At)
 		assert.False(t, all[102] || before[102])
 		return all[101], before[101]
@@ -106,12 +106,12 @@ func TestAFullServer(t *testing.T) {
 		assert.True(t, w.whole("c", 10, 2, 4), "they are whole elsewhere")
 		assert.InDelta(t, dead, w.metric("moves_total", "replicate_shard", "repair", finished), 0)
 		assert.InDelta(t, dead, w.metric("moves_total", "drop_replica", "repair", finished), 0)
-		assert.Len(t, w.picture().Replicas(w.id(0)), 5-dead)
+		assert.Len(t, w.clusterState().Replicas(w.id(0)), 5-dead)
 
 		w.cluster.Server(0).SetUsage(0, 50)
 		<-time.After(filledFor / 2)
-		assert.Len(t, w.picture().Replicas(w.id(0)), 5-dead, "it could be full again")
+		assert.Len(t, w.clusterState().Replicas(w.id(0)), 5-dead, "it could be full again")
 		<-time.After(filledFor)
-		assert.Len(t, w.picture().Replicas(w.id(0)), 5, "then it takes its part")
+		assert.Len(t, w.clusterState().Replicas(w.id(0)), 5, "then it takes its part")
 	})
 }

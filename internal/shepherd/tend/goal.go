@@ -11,12 +11,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Goals returns the goal for the cluster, the tasks in Kubernetes, and the notes for people. If the peer of a wanted
+// Goals returns the goal for the cluster, the tasks in Kubernetes, and the notes for operators. If the peer of a wanted
 // pod does not answer, it is restarting or down; its replicas still count.
-func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) {
+func Goals(f Snapshot, p topology.ClusterState, s Settings) (plan.Goal, []Task, []Note) {
 	w := plan.Goal{
 		Leaving: map[clusterapi.PeerID]bool{}, Running: map[clusterapi.PeerID]bool{}, Lost: map[clusterapi.PeerID]bool{}, Targets: map[clusterapi.PeerID]bool{},
-		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, Made: f.Made,
+		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, PendingReplacements: f.PendingReplacements,
 		Avoid: f.Avoid, Room: room(f, p), Full: map[clusterapi.PeerID]bool{}, Relieve: f.Relieve, Filled: f.Filled,
 		Received: f.Comparisons.Received(), Differing: f.Comparisons.Differing(),
 	}
@@ -26,13 +26,13 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	for _, name := range s.Untouched {
 		w.Untouched[name] = true
 	}
-	if stopping(f.StatefulSet) != "" {
+	if Stopping(f.StatefulSet) != "" {
 		return w, nil, nil
 	}
 	w.Repair = true
 	// Without the zones, balancing would undo the spread over them, and without the ConfigMap or the autoscaler it
 	// would refill a pod that is to be drained. What must be copied is copied all the same.
-	if calm(f) && !f.Copying && f.zonesKnown() && f.NoState == "" && f.NoWish == "" && s.Strategy != "" {
+	if calm(f) && !f.Copying && f.zonesKnown() && f.NoState == "" && f.NoAutoscaler == "" && s.Strategy != "" {
 		w.Strategy = s.Strategy
 	}
 	staying, givenUp := f.StatefulSet.Replicas, f.givenUpPeers()
@@ -41,7 +41,7 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 		staying = f.Scale.To
 	} else if ahead := drainAhead(f, p); ahead < staying {
 		staying = ahead
-		notes = append(notes, Note{Reason: Scaling, Text: fmt.Sprintf("the autoscaler wants %d pods: the pods that leave are drained first, the highest first, and run until then", f.Wish)})
+		notes = append(notes, Note{Reason: Scaling, Text: fmt.Sprintf("the autoscaler wants %d pods: the pods that leave are drained first, the highest first, and run until then", f.DesiredReplicas)})
 	}
 	replacement := nextStep(f, p, s)
 	for _, m := range p.Members {
@@ -80,9 +80,9 @@ func Goals(f Facts, p topology.Picture, s Settings) (plan.Goal, []Task, []Note) 
 	return w, append(tasks(f, p, s), replacement.tasks...), notes
 }
 
-// stopping returns a sentence if the whole release is being deleted or scaled to 0, so that nothing is drained or
+// Stopping returns a sentence if the whole release is being deleted or scaled to 0, so that nothing is drained or
 // repaired; otherwise "".
-func stopping(s kube.StatefulSet) string {
+func Stopping(s kube.StatefulSet) string {
 	switch {
 	case s.NamespaceEnding:
 		return "the namespace is being deleted"
@@ -98,12 +98,12 @@ func stopping(s kube.StatefulSet) string {
 }
 
 // calm reports whether every wanted pod is Ready and no rollout is in progress, so that shards may be balanced.
-func calm(f Facts) bool {
+func calm(f Snapshot) bool {
 	if f.StatefulSet.Updating {
 		return false
 	}
 	for ordinal := range f.StatefulSet.Replicas {
-		if pod, found := f.pod(ordinal); !found || !pod.Ready || pod.Deleting {
+		if pod, found := f.Pod(ordinal); !found || !pod.Ready || pod.Deleting {
 			return false
 		}
 	}
@@ -112,16 +112,16 @@ func calm(f Facts) bool {
 
 // target reports whether a member may receive replicas. Of one that has not reported its shards for long, nobody could
 // tell whether it has received them.
-func target(f Facts, p topology.Picture, m topology.Member) bool {
-	pod, found := f.pod(m.Ordinal)
+func target(f Snapshot, p topology.ClusterState, m topology.Member) bool {
+	pod, found := f.Pod(m.Ordinal)
 	return found && pod.Ready && !pod.Deleting && p.Live(m.ID) && (m.Reported || !m.ReportedAt.IsZero())
 }
 
 // VolumeLost reports whether the pod of a member waits to start on a volume without the member's data. A member that
 // merely does not answer may be restarting.
-func (f Facts) VolumeLost(m topology.Member) bool {
+func (f Snapshot) VolumeLost(m topology.Member) bool {
 	claim, found := f.claim(m.Ordinal)
-	pod, running := f.pod(m.Ordinal)
+	pod, running := f.Pod(m.Ordinal)
 	if m.Answers || !found || !running || !pod.Starting || pod.Deleting {
 		return false
 	}
@@ -130,11 +130,11 @@ func (f Facts) VolumeLost(m topology.Member) bool {
 }
 
 // replaceable reports whether a peer that lost its volume may be replaced, and returns the note for it.
-func replaceable(f Facts, p topology.Picture, s Settings, m topology.Member) (bool, Note) {
+func replaceable(f Snapshot, p topology.ClusterState, s Settings, m topology.Member) (bool, Note) {
 	switch names := onlyCopies(f, p, m); {
 	case len(names) > 0:
 		return false, Note{Reason: LostVolume, Subject: m.String() + " only copies", Text: fmt.Sprintf("%s lost its volume, and no other peer that answers has an Active copy of %s: "+
-			"restore the volume or those peers, or give the shards up with shepherd accept-loss %s", m, FirstNames(names, mostNames), strings.Join(names, " ")), Warning: true}
+			"restore the volume or those peers, or give the shards up with shepherd accept-loss %s", m, FirstNames(names, MostNames), strings.Join(names, " ")), Warning: true}
 	case !s.ReplaceLostVolumes:
 		return false, Note{Reason: LostVolume, Text: fmt.Sprintf("%s lost its volume, and its pod waits: "+
 			"restore the volume, or set recovery.replaceLostVolumes to let shepherd replace the peer", m), Warning: true}
@@ -143,8 +143,8 @@ func replaceable(f Facts, p topology.Picture, s Settings, m topology.Member) (bo
 	}
 }
 
-// onlyCopies returns the names of the shards that need a member, without those that a person has given up.
-func onlyCopies(f Facts, p topology.Picture, m topology.Member) []string {
+// onlyCopies returns the names of the shards that need a member, without those that an operator has given up.
+func onlyCopies(f Snapshot, p topology.ClusterState, m topology.Member) []string {
 	only := map[plan.ShardName]bool{}
 	for _, r := range p.Replicas(m.ID) {
 		name := plan.ShardName{Collection: r.Collection, Shard: r.Shard}
@@ -153,13 +153,13 @@ func onlyCopies(f Facts, p topology.Picture, m topology.Member) []string {
 			only[name] = true
 		}
 	}
-	return shardNames(only)
+	return ShardNames(only)
 }
 
-func zones(f Facts, p topology.Picture) map[clusterapi.PeerID]string {
+func zones(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]string {
 	zones := map[clusterapi.PeerID]string{}
 	for _, m := range p.Members {
-		if pod, found := f.pod(m.Ordinal); found && pod.Zone != "" && p.Joined(m.ID) {
+		if pod, found := f.Pod(m.Ordinal); found && pod.Zone != "" && p.Joined(m.ID) {
 			zones[m.ID] = pod.Zone
 		}
 	}

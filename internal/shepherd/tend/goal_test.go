@@ -1,9 +1,7 @@
 package tend
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -13,79 +11,25 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/clustertest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// scene is a cluster of peers 101, 102, … in pods q-0, q-1, …, all well, with shard c/0 on the first two.
+// scene is a cluster with what Kubernetes reports of it.
 type scene struct {
-	f        Facts
-	views    []topology.View
-	replicas map[string][]clusterapi.Replica // of shard 0, by collection
-	factor   int
-	versions map[int]string            // of the servers, by ordinal; 1.18.3 if there is none
-	quotas   map[int]*clusterapi.Quota // likewise
-	limit    int                       // on the disk, in strict mode
+	*clustertest.Cluster
+	f Snapshot
 }
 
 func wellScene(n int) *scene {
-	s := &scene{f: Facts{StatefulSet: kube.StatefulSet{UID: "set", Replicas: n}}, factor: 2, replicas: map[string][]clusterapi.Replica{}}
-	var peers []clusterapi.Peer
-	for ordinal := range n {
-		peers = append(peers, clusterapi.Peer{ID: clusterapi.PeerID(101 + ordinal), URI: fmt.Sprintf("http://q-%d.q-headless:6335", ordinal)})
-	}
-	for ordinal := range n {
-		pod := fmt.Sprintf("q-%d", ordinal)
-		s.f.Pods = append(s.f.Pods, kube.Pod{Name: pod, UID: pod, Ordinal: ordinal, Ready: true, Created: now.Add(-time.Hour)})
-		s.f.Claims = append(s.f.Claims, kube.Claim{Name: "qdrant-storage-" + pod, Ordinal: ordinal, Peer: peers[ordinal].ID, Version: serverversion.Parse("1.18.3")})
-		s.views = append(s.views, topology.View{Pod: pod, Ordinal: ordinal, Cluster: clusterapi.Cluster{
-			Enabled: true, PeerID: peers[ordinal].ID, Peers: slices.Clone(peers), Raft: clusterapi.Raft{Term: 1, Leader: 101, IsVoter: true},
-			Consensus: clusterapi.Consensus{Status: "working"},
-		}})
-	}
-	s.hold("c", 101, 102)
-	return s
+	c := clustertest.New(n)
+	return &scene{Cluster: c, f: Snapshot{StatefulSet: kube.StatefulSet{UID: "set", Replicas: n}, Pods: c.Pods(), Claims: c.Claims()}}
 }
 
-var now = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-
-// hold has the peers hold shard 0 of a collection, Active.
-func (s *scene) hold(collection string, peers ...clusterapi.PeerID) {
-	s.replicas[collection] = nil
-	for _, peer := range peers {
-		s.replicas[collection] = append(s.replicas[collection], clusterapi.Replica{Peer: peer, State: clusterapi.Active})
-	}
-}
-
-// silence has the server of an ordinal not answer.
-func (s *scene) silence(ordinal int) { s.views[ordinal].Err = errNobody }
-
-// forget takes a peer out of all lists but its own, and stops its consensus.
-func (s *scene) forget(id clusterapi.PeerID) {
-	for i := range s.views {
-		cluster := &s.views[i].Cluster
-		if cluster.PeerID == id {
-			cluster.Consensus.Status = "stopped"
-			cluster.Peers = slices.DeleteFunc(cluster.Peers, func(p clusterapi.Peer) bool { return p.ID != id })
-			continue
-		}
-		cluster.Peers = slices.DeleteFunc(cluster.Peers, func(p clusterapi.Peer) bool { return p.ID == id })
-	}
-}
-
-// forgetUntold takes a peer out of all lists but its own, and has it go on as if it had not been.
-func (s *scene) forgetUntold(id clusterapi.PeerID) {
-	before := slices.Clone(s.views[0].Cluster.Peers)
-	s.forget(id)
-	for i := range s.views {
-		if cluster := &s.views[i].Cluster; cluster.PeerID == id {
-			cluster.Consensus.Status, cluster.Peers = "working", before
-		}
-	}
-}
+var now = clustertest.Now
 
 // garble has the claim of an ordinal have a mark that is no peer.
 func (s *scene) garble(ordinal int) {
@@ -96,23 +40,9 @@ func (s *scene) garble(ordinal int) {
 
 // loseVolume has the pod of an ordinal wait for what becomes of its peer.
 func (s *scene) loseVolume(ordinal int) {
-	s.silence(ordinal)
+	s.Silence(ordinal)
 	s.f.Pods[ordinal].Starting, s.f.Pods[ordinal].Ready = true, false
-	s.f.Claims[ordinal].Verdict = start.Decision{Verdict: start.WaitLostVolume, Peer: clusterapi.PeerID(101 + ordinal), Why: "empty"}.Annotation()
-}
-
-func (s *scene) picture() topology.Picture {
-	for i := range s.views {
-		state := clusterapi.State{PeerID: s.views[i].Cluster.PeerID, Version: cmp.Or(s.versions[i], "1.18.3"), Quota: s.quotas[i], Started: now}
-		for name, replicas := range s.replicas {
-			state.Collections = append(state.Collections, clusterapi.CollectionState{Name: name, ReplicationFactor: s.factor, Shards: []clusterapi.ShardID{0}, Replicas: replicas, DiskLimit: s.limit})
-		}
-		slices.SortFunc(state.Collections, func(a, b clusterapi.CollectionState) int { return strings.Compare(a.Name, b.Name) })
-		if s.views[i].State.Version == "" {
-			s.views[i].State = state
-		}
-	}
-	return topology.Draw(now, s.views)
+	s.f.Claims[ordinal].Verdict = start.StartDecision{Verdict: start.WaitLostVolume, Peer: clusterapi.PeerID(101 + ordinal), Why: "empty"}.Annotation()
 }
 
 func peers(ids ...clusterapi.PeerID) map[clusterapi.PeerID]bool {
@@ -167,7 +97,7 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "a peer that does not report its shards is no target", strategy: plan.Count, repair: true, target: peers(101, 102),
-			change: func(s *scene) { s.views[2].StateErr = errNobody },
+			change: func(s *scene) { s.Views[2].StateErr = errNobody },
 		},
 		{
 			name: "a pod that is being deleted is no target", strategy: plan.None, repair: true, target: peers(101, 102),
@@ -175,7 +105,7 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "a wanted peer that does not answer is waited for", strategy: plan.Count, repair: true, target: peers(101, 102),
-			settings: replace, change: func(s *scene) { s.silence(2) },
+			settings: replace, change: func(s *scene) { s.Silence(2) },
 		},
 		{
 			name: "a lost volume waits unless told otherwise", strategy: plan.None, repair: true, target: peers(101, 103),
@@ -191,14 +121,14 @@ func TestGoals(t *testing.T) {
 			name: "not when it is about another peer", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
 			change: func(s *scene) {
 				s.loseVolume(1)
-				s.f.Claims[1].Verdict = start.Decision{Verdict: start.WaitLostVolume, Peer: 999, Why: "empty"}.Annotation()
+				s.f.Claims[1].Verdict = start.StartDecision{Verdict: start.WaitLostVolume, Peer: 999, Why: "empty"}.Annotation()
 			},
 		},
 		{
 			name: "not when the pod waits for something else", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
 			change: func(s *scene) {
 				s.loseVolume(1)
-				s.f.Claims[1].Verdict = start.Decision{Verdict: start.WaitOldVolume, Peer: 102, Why: "the volume is an old copy"}.Annotation()
+				s.f.Claims[1].Verdict = start.StartDecision{Verdict: start.WaitOldVolume, Peer: 102, Why: "the volume is an old copy"}.Annotation()
 			},
 			notes: []string{"PodWaits: pod q-1 waits: the volume is an old copy"},
 		},
@@ -224,7 +154,7 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "not if a collection needs them", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
-			change: func(s *scene) { s.f.Scale, s.factor = ScaleRequest{3, 1}, 2 },
+			change: func(s *scene) { s.f.Scale, s.Factor = ScaleRequest{3, 1}, 2 },
 			notes: []string{"ScaleBlocked: not scaling down from 3 to 1: a collection has a replication factor of 2, which needs as many peers; " +
 				"cancel it with shepherd scale --cancel, or lower the factor"},
 		},
@@ -243,24 +173,24 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "not when the peer answers", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
-			change: func(s *scene) { s.loseVolume(1); s.views[1].Err = nil },
+			change: func(s *scene) { s.loseVolume(1); s.Views[1].Err = nil },
 		},
 		{
 			name: "not the only copy", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
-			change: func(s *scene) { s.hold("c", 102); s.loseVolume(1) },
+			change: func(s *scene) { s.Hold("c", 102); s.loseVolume(1) },
 			notes: []string{"LostVolume: peer 102 (q-1) lost its volume, and no other peer that answers has an Active copy of c/0: " +
 				"restore the volume or those peers, or give the shards up with shepherd accept-loss c/0"},
 		},
 		{
 			name: "not when the other copy does not answer", strategy: plan.None, repair: true, settings: replace, target: peers(103, 104, 105),
-			change: func(s *scene) { *s = *wellScene(5); s.loseVolume(1); s.silence(0); s.f.Pods[0].Ready = false },
+			change: func(s *scene) { *s = *wellScene(5); s.loseVolume(1); s.Silence(0); s.f.Pods[0].Ready = false },
 			notes: []string{"LostVolume: peer 102 (q-1) lost its volume, and no other peer that answers has an Active copy of c/0: " +
 				"restore the volume or those peers, or give the shards up with shepherd accept-loss c/0"},
 		},
 		{
 			name: "the only copy, if it is given up", strategy: plan.None, repair: true, settings: replace, lost: peers(102), target: peers(101, 103),
 			change: func(s *scene) {
-				s.hold("c", 102)
+				s.Hold("c", 102)
 				s.loseVolume(1)
 				s.f.GivenUp = map[plan.ShardName]bool{{Collection: "c"}: true}
 			},
@@ -273,8 +203,8 @@ func TestGoals(t *testing.T) {
 		{
 			name: "a peer elsewhere is told of, and stays", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
 			change: func(s *scene) {
-				for i := range s.views {
-					s.views[i].Cluster.Peers = append(s.views[i].Cluster.Peers, clusterapi.Peer{ID: 900, URI: "http://elsewhere:6335"})
+				for i := range s.Views {
+					s.Views[i].Cluster.Peers = append(s.Views[i].Cluster.Peers, clusterapi.Peer{ID: 900, URI: "http://elsewhere:6335"})
 				}
 			},
 			notes: []string{"PeerWithoutPod: peer 900 at http://elsewhere:6335 does not belong to a pod of the StatefulSet, does not answer and has 0 replicas"},
@@ -317,7 +247,7 @@ func TestGoals(t *testing.T) {
 			if c.settings.Strategy == "" {
 				c.settings.Strategy = plan.Count
 			}
-			w, _, notes := Goals(s.f, s.picture(), c.settings)
+			w, _, notes := Goals(s.f, s.State(), c.settings)
 			assert.Equal(t, orEmpty(c.leaving), w.Leaving, "leaving")
 			assert.Equal(t, orEmpty(c.lost), w.Lost, "lost")
 			assert.Equal(t, orEmpty(c.target), w.Targets, "targets")
@@ -343,7 +273,7 @@ func TestZones(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
 	s.f.Pods[0].Zone, s.f.Pods[2].Zone = "a", "b"
-	w, _, _ := Goals(s.f, s.picture(), Settings{})
+	w, _, _ := Goals(s.f, s.State(), Settings{})
 	assert.Equal(t, map[clusterapi.PeerID]string{101: "a", 103: "b"}, w.Zones)
 }
 
@@ -368,15 +298,15 @@ func TestTasks(t *testing.T) {
 		},
 		{name: "none while a peer is away, whose pod would start unmarked", change: func(s *scene) {
 			s.f.Claims[0].Peer, s.f.Claims[1].Peer, s.f.Claims[2].Peer = 0, 0, 0
-			s.silence(2)
+			s.Silence(2)
 		}},
 		{name: "none while a pod is about to restart", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.Pods[2].Deleting = true }},
 		{name: "none while a pod starts", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.Pods[2].Starting = true }},
 		{name: "none while a pod is missing", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.StatefulSet.Replicas = 4 }},
 		{name: "none while a claim is missing", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.Claims = s.f.Claims[:2] }},
-		{name: "none while a peer that leaves is away", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.StatefulSet.Replicas = 2; s.silence(2) }},
+		{name: "none while a peer that leaves is away", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.StatefulSet.Replicas = 2; s.Silence(2) }},
 		{
-			name: "a new mark for a known claim waits for nobody", change: func(s *scene) { s.f.Claims[0].Peer = kube.Founding; s.silence(2) },
+			name: "a new mark for a known claim waits for nobody", change: func(s *scene) { s.f.Claims[0].Peer = kube.Founding; s.Silence(2) },
 			want: []string{"marking claim qdrant-storage-q-0 as belonging to peer 101"},
 		},
 		{
@@ -388,17 +318,17 @@ func TestTasks(t *testing.T) {
 			want: []string{"marking claim qdrant-storage-q-1 as belonging to peer 102"},
 		},
 		{name: "not one with the mark of another member", change: func(s *scene) { s.f.Claims[1].Peer = 103 }},
-		{name: "not of a peer that does not answer", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.silence(1) }},
-		{name: "nothing without a quorum", change: func(s *scene) { s.f.Claims[0].Peer = 0; s.silence(1); s.silence(2) }},
+		{name: "not of a peer that does not answer", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.Silence(1) }},
+		{name: "nothing without a quorum", change: func(s *scene) { s.f.Claims[0].Peer = 0; s.Silence(1); s.Silence(2) }},
 		{
-			name: "a drained peer's claim", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forget(103) },
+			name: "a drained peer's claim", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.Remove(103) },
 			want: []string{"marking claim qdrant-storage-q-2 as drained: peer 103 has left the cluster"},
 		},
 		{
 			name: "also when its pod is gone", change: func(s *scene) {
 				s.f.StatefulSet.Replicas = 2
-				s.forget(103)
-				s.silence(2)
+				s.Remove(103)
+				s.Silence(2)
 				s.f.Pods = s.f.Pods[:2]
 			},
 			want: []string{"marking claim qdrant-storage-q-2 as drained: peer 103 has left the cluster"},
@@ -408,94 +338,94 @@ func TestTasks(t *testing.T) {
 			name: "not while one peer still lists it",
 			change: func(s *scene) {
 				s.f.StatefulSet.Replicas = 2
-				kept := slices.Clone(s.views[1].Cluster.Peers)
-				s.forget(103)
-				s.views[1].Cluster.Peers = kept
+				kept := slices.Clone(s.Views[1].Cluster.Peers)
+				s.Remove(103)
+				s.Views[1].Cluster.Peers = kept
 			},
 		},
-		{name: "not twice", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forget(103); s.f.Claims[2].Drained = 103 }},
-		{name: "not while a replica is said to be on it", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forget(103); s.hold("c", 101, 103) }},
+		{name: "not twice", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.Remove(103); s.f.Claims[2].Drained = 103 }},
+		{name: "not while a replica is said to be on it", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.Remove(103); s.Hold("c", 101, 103) }},
 		{name: "not while the only other copy is dead", change: func(s *scene) {
 			s.f.StatefulSet.Replicas = 2
-			s.forget(103)
-			s.hold("d", 102)
-			s.replicas["d"][0].State = clusterapi.Dead
+			s.Remove(103)
+			s.Hold("d", 102)
+			s.Replicas["d"][0].State = clusterapi.Dead
 		}},
 		{name: "nor while it is on a peer that does not answer", change: func(s *scene) {
 			*s = *wellScene(4)
 			s.f.StatefulSet.Replicas = 3
-			s.forget(104)
-			s.hold("c", 101)
-			s.silence(0)
+			s.Remove(104)
+			s.Hold("c", 101)
+			s.Silence(0)
 		}},
 		{name: "nor while one view calls it something else", change: func(s *scene) {
 			s.f.StatefulSet.Replicas = 2
-			s.forget(103)
-			s.hold("c", 101)
-			s.picture() // fills the views
-			s.views[1].State.Collections[0].Replicas = []clusterapi.Replica{{Peer: 101, State: clusterapi.Partial}}
+			s.Remove(103)
+			s.Hold("c", 101)
+			s.State() // fills the views
+			s.Views[1].State.Collections[0].Replicas = []clusterapi.Replica{{Peer: 101, State: clusterapi.Partial}}
 		}},
 		{name: "nor while one view does not know it", change: func(s *scene) {
 			s.f.StatefulSet.Replicas = 2
-			s.forget(103)
-			s.hold("c", 101)
-			s.picture()
-			s.views[1].State.Collections = nil
+			s.Remove(103)
+			s.Hold("c", 101)
+			s.State()
+			s.Views[1].State.Collections = nil
 		}},
 		{name: "nor while a shard was given up", change: func(s *scene) {
 			s.f.StatefulSet.Replicas = 2
-			s.forget(103)
-			s.hold("d", 102)
-			s.replicas["d"][0].State = clusterapi.Dead
+			s.Remove(103)
+			s.Hold("d", 102)
+			s.Replicas["d"][0].State = clusterapi.Dead
 			s.f.GivenUp = map[plan.ShardName]bool{{Collection: "d"}: true}
 		}},
 		{
-			name: "a pod whose peer was removed starts anew", change: func(s *scene) { s.forget(103) },
+			name: "a pod whose peer was removed starts anew", change: func(s *scene) { s.Remove(103) },
 			want: []string{"deleting pod q-2 so that a new pod decides how to start: peer 103 was removed from the cluster"},
 		},
-		{name: "not without the mark", change: func(s *scene) { s.forget(103); s.f.Claims[2].Peer = 0 }},
+		{name: "not without the mark", change: func(s *scene) { s.Remove(103); s.f.Claims[2].Peer = 0 }},
 		{
-			name: "also when it was not told, and goes on", change: func(s *scene) { s.forgetUntold(103) },
+			name: "also when it was not told, and goes on", change: func(s *scene) { s.RemoveUnnoticed(103) },
 			want: []string{"deleting pod q-2 so that a new pod decides how to start: peer 103 was removed from the cluster"},
 		},
-		{name: "not one that is on another claim", change: func(s *scene) { s.forgetUntold(103); s.f.Claims[2].Peer = 102 }},
+		{name: "not one that is on another claim", change: func(s *scene) { s.RemoveUnnoticed(103); s.f.Claims[2].Peer = 102 }},
 		{name: "not while one peer still lists it", change: func(s *scene) {
-			kept := slices.Clone(s.views[1].Cluster.Peers)
-			s.forgetUntold(103)
-			s.views[1].Cluster.Peers = kept
+			kept := slices.Clone(s.Views[1].Cluster.Peers)
+			s.RemoveUnnoticed(103)
+			s.Views[1].Cluster.Peers = kept
 		}},
 		{
-			name: "a claim of a peer that leaves and was not told of its removal", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forgetUntold(103) },
+			name: "a claim of a peer that leaves and was not told of its removal", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.RemoveUnnoticed(103) },
 			want: []string{"marking claim qdrant-storage-q-2 as drained: peer 103 has left the cluster"},
 		},
-		{name: "not when it is on its way out", change: func(s *scene) { s.forget(103); s.f.Pods[2].Deleting = true }},
-		{name: "not of a claim that cannot be read", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forget(103); s.garble(2) }},
+		{name: "not when it is on its way out", change: func(s *scene) { s.Remove(103); s.f.Pods[2].Deleting = true }},
+		{name: "not of a claim that cannot be read", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.Remove(103); s.garble(2) }},
 		{
-			name: "one that cannot be read keeps no other from it", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.forget(103); s.garble(0) },
+			name: "one that cannot be read keeps no other from it", change: func(s *scene) { s.f.StatefulSet.Replicas = 2; s.Remove(103); s.garble(0) },
 			want: []string{"marking claim qdrant-storage-q-2 as drained: peer 103 has left the cluster"},
 		},
 		{name: "no first mark, because they are made together", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.garble(2) }},
 		{name: "no pod is deleted whose claim its next start could not read", change: func(s *scene) {
-			s.silence(2)
+			s.Silence(2)
 			s.f.Pods[2].Crashing, s.f.Pods[2].Restarts = true, 3
 			s.garble(2)
 		}},
 		{
-			name: "one pod at a time", change: func(s *scene) { *s = *wellScene(5); s.forget(104); s.forget(105) },
+			name: "one pod at a time", change: func(s *scene) { *s = *wellScene(5); s.Remove(104); s.Remove(105) },
 			want: []string{"deleting pod q-3 so that a new pod decides how to start: peer 104 was removed from the cluster"},
 		},
 		{
 			name:   "a pod that crash-loops starts anew",
-			change: func(s *scene) { s.silence(2); s.f.Pods[2].Crashing, s.f.Pods[2].Restarts = true, 3 },
+			change: func(s *scene) { s.Silence(2); s.f.Pods[2].Crashing, s.f.Pods[2].Restarts = true, 3 },
 			want:   []string{"deleting pod q-2 so that a new pod decides how to start: its server has ended 3 times"},
 		},
 		{
-			name: "not after its first failures", change: func(s *scene) { s.silence(2); s.f.Pods[2].Crashing, s.f.Pods[2].Restarts = true, 2 },
+			name: "not after its first failures", change: func(s *scene) { s.Silence(2); s.f.Pods[2].Crashing, s.f.Pods[2].Restarts = true, 2 },
 		},
 		{
 			name: "nor soon again",
 			change: func(s *scene) {
-				s.silence(2)
+				s.Silence(2)
 				s.f.Pods[2].Crashing, s.f.Pods[2].Restarts, s.f.Pods[2].Created = true, 9, now.Add(-time.Minute)
 			},
 		},
@@ -508,8 +438,8 @@ func TestTasks(t *testing.T) {
 		{
 			name: "not one that still counts",
 			change: func(s *scene) {
-				s.hold("c", 103)
-				s.silence(2)
+				s.Hold("c", 103)
+				s.Silence(2)
 				s.f.GivenUp = map[plan.ShardName]bool{{Collection: "c"}: true}
 			},
 		},
@@ -521,7 +451,7 @@ func TestTasks(t *testing.T) {
 			if c.change != nil {
 				c.change(s)
 			}
-			_, tasks, _ := Goals(s.f, s.picture(), Settings{})
+			_, tasks, _ := Goals(s.f, s.State(), Settings{})
 			var texts []string
 			for _, task := range tasks {
 				texts = append(texts, task.Text)
@@ -539,8 +469,8 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := wellScene(4)
 		s.f.StatefulSet.Replicas = 3
-		s.forget(104)
-		s.picture() // fills the views
+		s.Remove(104)
+		s.State() // fills the views
 		shards := rapid.IntRange(1, 3).Draw(t, "shards")
 		calm := rapid.Bool().Draw(t, "calm") // otherwise hardly any cluster is whole
 		holders := make([][]clusterapi.PeerID, shards)
@@ -549,7 +479,7 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 		}
 		silent := rapid.SampledFrom([]int{-1, -1, 0, 1, 2}).Draw(t, "silent")
 		for ordinal := range 3 {
-			state := &s.views[ordinal].State.Collections[0]
+			state := &s.Views[ordinal].State.Collections[0]
 			state.Shards, state.Replicas = nil, nil
 			for shard, peers := range holders {
 				state.Shards = append(state.Shards, clusterapi.ShardID(shard))
@@ -565,7 +495,7 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 			}
 		}
 		if silent >= 0 {
-			s.silence(silent)
+			s.Silence(silent)
 		}
 		// whole says the same without a picture: all views that there are call one copy Active, on a peer of theirs.
 		whole := true
@@ -575,14 +505,14 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 					if ordinal == silent {
 						continue
 					}
-					if !slices.Contains(s.views[ordinal].State.Collections[0].Replicas, clusterapi.Replica{Shard: clusterapi.ShardID(shard), Peer: peer, State: clusterapi.Active}) {
+					if !slices.Contains(s.Views[ordinal].State.Collections[0].Replicas, clusterapi.Replica{Shard: clusterapi.ShardID(shard), Peer: peer, State: clusterapi.Active}) {
 						return false
 					}
 				}
 				return int(peer)-101 != silent
 			})
 		}
-		got := len(drained(s.f, s.picture())) == 1
+		got := len(drained(s.f, s.State())) == 1
 		assert.Equal(t, whole, got)
 		if got {
 			marked++
@@ -598,10 +528,10 @@ func TestAForcedRemovalMarksNothing(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
 	s.f.StatefulSet.Replicas = 2
-	s.forget(103)
-	s.hold("c") // its last copy went with the peer
+	s.Remove(103)
+	s.Hold("c") // its last copy went with the peer
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "c"}: true}
-	p := s.picture()
+	p := s.State()
 	assert.Empty(t, tasks(s.f, p, Settings{}), "neither a drained claim nor a settled loss")
 	guard := Guarding(s.f, p, Settings{})
 	assert.False(t, guard.Whole)
@@ -615,14 +545,14 @@ func TestLosses(t *testing.T) {
 	shards, unread := ParseLosses(" c/0 \n\na/b/12\nc\n/3\nc/-1\nc/x\n")
 	assert.Equal(t, map[plan.ShardName]bool{{Collection: "c"}: true, {Collection: "a/b", Shard: 12}: true}, shards)
 	assert.Equal(t, []string{"c", "/3", "c/-1", "c/x"}, unread)
-	assert.Equal(t, "c\nother/1\n", withoutLosses("c/0\nc\nother/1\n", map[plan.ShardName]bool{{Collection: "c"}: true}))
+	assert.Equal(t, "c\nother/1\n", WithoutLosses("c/0\nc\nother/1\n", map[plan.ShardName]bool{{Collection: "c"}: true}))
 	rapid.Check(t, func(t *rapid.T) {
 		shards := rapid.MapOf(rapid.Custom(func(t *rapid.T) plan.ShardName {
 			return plan.ShardName{
 				Collection: rapid.StringMatching(`[a-z/.-]{1,8}`).Draw(t, "collection"), Shard: clusterapi.ShardID(rapid.Uint32().Draw(t, "shard")),
 			}
 		}), rapid.Just(true)).Draw(t, "shards")
-		again, unread := ParseLosses(strings.Join(shardNames(shards), "\n"))
+		again, unread := ParseLosses(strings.Join(ShardNames(shards), "\n"))
 		assert.Equal(t, shards, again)
 		assert.Empty(t, unread)
 	})
@@ -631,29 +561,29 @@ func TestLosses(t *testing.T) {
 func TestGuarding(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	assert.Equal(t, Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.picture(), Settings{}))
+	assert.Equal(t, Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
-	s.factor = 1
-	assert.Equal(t, Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.picture(), Settings{}))
+	s.Factor = 1
+	assert.Equal(t, Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
-	s.silence(1)
-	assert.Equal(t, Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.picture(), Settings{}))
+	s.Silence(1)
+	assert.Equal(t, Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
-	s.silence(1)
-	s.silence(2)
-	guard := Guarding(s.f, s.picture(), Settings{})
+	s.Silence(1)
+	s.Silence(2)
+	guard := Guarding(s.f, s.State(), Settings{})
 	assert.False(t, guard.Whole)
 	assert.Contains(t, guard.Reason, "the cluster cannot decide: ")
 	s = wellScene(3)
 	s.garble(1)
 	unknown := Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0, ""}
-	assert.Equal(t, unknown, Guarding(s.f, s.picture(), Settings{}))
+	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}))
 	s.f.StatefulSet.Replicas = 1
-	assert.Equal(t, unknown, Guarding(s.f, s.picture(), Settings{}), "its pod leaves")
+	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}), "its pod leaves")
 	s.f.Pods = s.f.Pods[:1]
-	assert.True(t, Guarding(s.f, s.picture(), Settings{}).Whole, "no pod has it")
+	assert.True(t, Guarding(s.f, s.State(), Settings{}).Whole, "no pod has it")
 	data := map[string]string{KeyMinReplicas: "2", KeyDrainable: "2"}
-	Guard{}.unseen(errors.New("so it is")).write(data)
+	closedGuard(Guard{}, errors.New("so it is")).Write(data)
 	assert.Equal(t, map[string]string{KeyMinReplicas: "2", KeyWhole: "false", KeyReason: "shepherd cannot read the release: so it is"}, data)
 }
 
@@ -688,7 +618,7 @@ func TestRoom(t *testing.T) {
 	s := wellScene(3)
 	s.f.Claims[0].Free, s.f.Claims[0].Size = 10, 100
 	s.f.Claims[1].Free, s.f.Claims[1].Size, s.f.Claims[1].Peer = 20, 100, 999
-	w, _, _ := Goals(s.f, s.picture(), Settings{})
+	w, _, _ := Goals(s.f, s.State(), Settings{})
 	assert.Equal(t, map[clusterapi.PeerID]plan.Room{101: {Known: true, Free: 10, Size: 100}}, w.Room)
 }
 
@@ -697,8 +627,8 @@ func TestWhatHasArrivedIsNoRoom(t *testing.T) {
 	t.Parallel()
 	const gib = 1 << 30
 	s := wellScene(3)
-	s.factor, s.f.StatefulSet.Replicas = 1, 2
-	p := s.picture()
+	s.Factor, s.f.StatefulSet.Replicas = 1, 2
+	p := s.State()
 	c := topology.Collection{Name: "c", ReplicationFactor: 1}
 	for id := range clusterapi.ShardID(6) {
 		c.Shards = append(c.Shards, topology.Shard{ID: id, Agreed: true, Replicas: []topology.Replica{{Peer: 103, State: clusterapi.Active, Bytes: 4 * gib}}})
@@ -707,7 +637,7 @@ func TestWhatHasArrivedIsNoRoom(t *testing.T) {
 	for i, free := range []int64{12 * gib, 1 * gib, 50 * gib} {
 		s.f.Claims[i].Free, s.f.Claims[i].Size = free, 100*gib
 	}
-	v := volumes{}
+	v := spaceHistory{}
 	// move carries out all moves that there is room for, one after another.
 	move := func() (moved int) {
 		for {

@@ -14,15 +14,15 @@ import (
 
 // tooSmall reports whether a claim in use requests less than its template. The claim of a pod that was scaled away grows
 // when the pod comes back.
-func (f Facts) tooSmall(v kube.Volume) bool {
+func (f Snapshot) tooSmall(v kube.Volume) bool {
 	return v.Ordinal < f.StatefulSet.Replicas && v.Below(f.StatefulSet.Template(v.Template))
 }
 
-// Pending says how a volume differs from its template, and whether it will stay so until a person acts. It returns "" if
+// Pending says how a volume differs from its template, and whether it will stay so until an operator acts. It returns "" if
 // there is no difference.
-func (f Facts) Pending(v kube.Volume) (text string, blocked bool) {
+func (f Snapshot) Pending(v kube.Volume) (text string, blocked bool) {
 	template := f.StatefulSet.Template(v.Template)
-	pod, _ := f.pod(v.Ordinal)
+	pod, _ := f.Pod(v.Ordinal)
 	switch {
 	case v.Deleting:
 		return "is being deleted", false
@@ -45,7 +45,7 @@ func (f Facts) Pending(v kube.Volume) (text string, blocked bool) {
 }
 
 // blockedGrowth reports the claims that do not reach their size.
-func blockedGrowth(f Facts) []Note {
+func blockedGrowth(f Snapshot) []Note {
 	var notes []Note
 	for _, v := range f.Volumes {
 		if text, blocked := f.Pending(v); blocked {
@@ -57,33 +57,33 @@ func blockedGrowth(f Facts) []Note {
 
 // resizes returns the task to replace one pod whose file system grows only when it is mounted again. Every driver reports
 // that for a moment, so it must have lasted. A pod that is younger has had its restart.
-func resizes(f Facts, p topology.Picture, s Settings) []Task {
+func resizes(f Snapshot, p topology.ClusterState, s Settings) []Task {
 	if !s.Grow || !restartable(f, p) {
 		return nil
 	}
 	for _, v := range f.Volumes {
-		if pod, running := f.pod(v.Ordinal); running && pod.Created.Before(v.ResizePending) && p.At.Sub(v.ResizePending) >= s.ResizeRestartAfter {
+		if pod, running := f.Pod(v.Ordinal); running && pod.Created.Before(v.ResizePending) && p.At.Sub(v.ResizePending) >= s.ResizeRestartAfter {
 			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that the file system of claim %s grows", pod.Name, v.Claim)}}
 		}
 	}
 	return nil
 }
 
-// grow raises the requests of claims to the sizes of their templates. It needs no picture of the cluster: servers whose
+// grow raises the requests of claims to the sizes of their templates. It needs no cluster state of the cluster: servers whose
 // volumes are full may not answer.
 func (l *loop) grow(ctx context.Context) {
-	f := l.facts
-	if !l.o.Settings.Grow || l.o.DryRun || f.StatefulSet.Paused || stopping(f.StatefulSet) != "" {
+	f := l.snapshot
+	if !l.options.Settings.Grow || l.options.DryRun || f.StatefulSet.Paused || Stopping(f.StatefulSet) != "" {
 		return
 	}
 	due := slices.DeleteFunc(slices.Clone(f.Volumes), func(v kube.Volume) bool { return !f.tooSmall(v) || l.retries.waits("grow "+v.Claim, time.Now()) })
 	for _, v := range due[:min(len(due), growAtOnce)] {
 		subject, size := "grow "+v.Claim, f.StatefulSet.Template(v.Template).Size
-		// The facts show the result a moment later; do not repeat it until then.
+		// The snapshot shows the result a moment later; do not repeat it until then.
 		l.retries.failed(subject, time.Now())
 		err := l.allowed(ctx)
 		if err == nil {
-			err = l.o.Kubernetes.Grow(ctx, v, size)
+			err = l.options.Kubernetes.Grow(ctx, v, size)
 		}
 		if err != nil {
 			l.once.say(ctx, subject, slog.LevelWarn, err.Error())
@@ -94,5 +94,5 @@ func (l *loop) grow(ctx context.Context) {
 	}
 }
 
-// growAtOnce bounds the calls of one look.
+// growAtOnce bounds the calls of one observation.
 const growAtOnce = 10

@@ -31,7 +31,7 @@ const reasonLimit = 3
 
 // MinReplicas returns the smallest number of peers that satisfies the replication factor of each collection, and the
 // collection that needs most; it is empty if one peer is enough.
-func MinReplicas(p topology.Picture) (least int, greediest string) {
+func MinReplicas(p topology.ClusterState) (least int, greediest string) {
 	least = 1
 	for _, c := range p.Collections {
 		if c.ReplicationFactor > least {
@@ -41,8 +41,8 @@ func MinReplicas(p topology.Picture) (least int, greediest string) {
 	return least, greediest
 }
 
-// Guarding derives the limits for scaling down from the facts and a picture.
-func Guarding(f Facts, p topology.Picture, s Settings) Guard {
+// Guarding derives the limits for scaling down from the snapshot and a cluster state.
+func Guarding(f Snapshot, p topology.ClusterState, s Settings) Guard {
 	least, greediest := MinReplicas(p)
 	g := Guard{MinReplicas: least}
 	if ok, why := p.Quorum(); !ok {
@@ -52,7 +52,7 @@ func Guarding(f Facts, p topology.Picture, s Settings) Guard {
 	g.Deletable = deletable(f, p, s)
 	for _, claim := range f.Unreadable {
 		// A claim above the number of replicas without a pod is of no pod that could leave.
-		if _, running := f.pod(claim.Ordinal); running || claim.Ordinal < f.StatefulSet.Replicas {
+		if _, running := f.Pod(claim.Ordinal); running || claim.Ordinal < f.StatefulSet.Replicas {
 			g.Reason = "it is unknown which peer a claim belongs to: " + claim.Unreadable
 			return g
 		}
@@ -79,15 +79,15 @@ func Guarding(f Facts, p topology.Picture, s Settings) Guard {
 	return g
 }
 
-// unseen is the guard while the release cannot be read. What was last known of it may no longer be true, except the
+// closedGuard is the guard while the release cannot be read. What was last known of it may no longer be true, except the
 // smallest number of replicas, which only a change of a collection changes.
-func (g Guard) unseen(err error) Guard {
+func closedGuard(g Guard, err error) Guard {
 	return Guard{MinReplicas: g.MinReplicas, Reason: "shepherd cannot read the release: " + err.Error()}
 }
 
-// write changes the keys of the guard. Before the first picture, no number of replicas is known, and the last one
+// Write changes the keys of the guard. Before the first cluster state, no number of replicas is known, and the last one
 // stays.
-func (g Guard) write(data map[string]string) {
+func (g Guard) Write(data map[string]string) {
 	data[KeyWhole], data[KeyReason] = strconv.FormatBool(g.Whole), g.Reason
 	if g.MinReplicas > 0 {
 		data[KeyMinReplicas] = strconv.Itoa(g.MinReplicas)
@@ -102,13 +102,13 @@ func (g Guard) write(data map[string]string) {
 	}
 }
 
-// written reports whether the data has the values of the guard, apart from the sentence, and whether it has that too.
-func (g Guard) written(data map[string]string) (values, sentence bool) {
+// Written reports whether the data has the values of the guard, apart from the sentence, and whether it has that too.
+func (g Guard) Written(data map[string]string) (values, sentence bool) {
 	wanted := maps.Clone(data)
 	if wanted == nil {
 		return false, false
 	}
-	g.write(wanted)
+	g.Write(wanted)
 	sentence = wanted[KeyReason] == data[KeyReason]
 	wanted[KeyReason] = data[KeyReason]
 	return maps.Equal(wanted, data), sentence
@@ -117,20 +117,20 @@ func (g Guard) written(data map[string]string) (values, sentence bool) {
 // guardSentence is how often a changed sentence alone is written.
 const guardSentence = 30 * time.Second
 
-// keepGuard writes the values for the guard, wherever the ConfigMap has others: somebody may have changed it, or
+// reconcileGuard writes the values for the guard, wherever the ConfigMap has others: somebody may have changed it, or
 // created it again. It writes at once that less is allowed, and after several observations that more is. A change of
 // the sentence alone can wait.
-func (l *loop) keepGuard(ctx context.Context, g Guard, now time.Time) {
+func (l *loop) reconcileGuard(ctx context.Context, g Guard, now time.Time) {
 	g, ready := l.loosened(g)
 	if !ready {
 		return
 	}
 	l.guard = g
-	values, sentence := g.written(l.facts.State)
-	if values && (sentence || now.Sub(l.guarded) < guardSentence) || l.retries.waits("guard", now) || l.o.Leading != nil && !l.o.Leading() {
+	values, sentence := g.Written(l.snapshot.State)
+	if values && (sentence || now.Sub(l.guarded) < guardSentence) || l.retries.waits("guard", now) || l.options.Leading != nil && !l.options.Leading() {
 		return
 	}
-	if err := l.o.Store.UpdateState(ctx, g.write); err != nil {
+	if err := l.options.Store.UpdateState(ctx, g.Write); err != nil {
 		l.retries.failed("guard", time.Now())
 		l.once.say(ctx, "guard", slog.LevelWarn, "writing the ConfigMap of the guard: "+err.Error())
 		return
@@ -148,7 +148,7 @@ func (l *loop) loosened(g Guard) (confirmed Guard, ready bool) {
 		allowed = append(allowed, KeyWhole)
 	}
 	if g.Drainable > 0 {
-		for n := g.Drainable; n < l.facts.StatefulSet.Replicas; n++ {
+		for n := g.Drainable; n < l.snapshot.StatefulSet.Replicas; n++ {
 			allowed = append(allowed, strconv.Itoa(n))
 		}
 	}
@@ -156,7 +156,7 @@ func (l *loop) loosened(g Guard) (confirmed Guard, ready bool) {
 	if g.Whole && !seen[KeyWhole] {
 		return g, false
 	}
-	for g.Drainable > 0 && g.Drainable < l.facts.StatefulSet.Replicas && !seen[strconv.Itoa(g.Drainable)] {
+	for g.Drainable > 0 && g.Drainable < l.snapshot.StatefulSet.Replicas && !seen[strconv.Itoa(g.Drainable)] {
 		g.Drainable++
 	}
 	return g, true

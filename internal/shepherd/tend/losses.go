@@ -41,7 +41,7 @@ func ParseShard(text string) (plan.ShardName, bool) {
 	return plan.ShardName{Collection: text[:slash], Shard: clusterapi.ShardID(id)}, true
 }
 
-func shardNames(shards map[plan.ShardName]bool) []string {
+func ShardNames(shards map[plan.ShardName]bool) []string {
 	names := make([]string, 0, len(shards))
 	for shard := range shards {
 		names = append(names, shard.String())
@@ -50,8 +50,8 @@ func shardNames(shards map[plan.ShardName]bool) []string {
 	return names
 }
 
-// withoutLosses removes shards from the list and keeps every other line.
-func withoutLosses(text string, done map[plan.ShardName]bool) string {
+// WithoutLosses removes shards from the list and keeps every other line.
+func WithoutLosses(text string, done map[plan.ShardName]bool) string {
 	left := &strings.Builder{}
 	for line := range strings.Lines(text) {
 		if shard, ok := ParseShard(strings.TrimSpace(line)); ok && done[shard] {

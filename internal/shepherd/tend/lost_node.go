@@ -2,7 +2,6 @@ package tend
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,12 +11,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// unattendedPerDay is how many peers tend replaces in a day without a person. More lost nodes have a common cause, and
+// unattendedPerDay is how many peers tend replaces in a day without an operator. More lost nodes have a common cause, and
 // each replacement gives up a copy that may come back.
 const unattendedPerDay = 2
 
-// recent returns the lines of KeyUnattended that are less than a day old. A line that is no time counts too.
-func recent(text string, now time.Time) []string {
+// UnattendedInLastDay returns the lines of KeyUnattended that are less than a day old. A line that is no time counts too.
+func UnattendedInLastDay(text string, now time.Time) []string {
 	return slices.DeleteFunc(strings.Fields(text), func(line string) bool {
 		at, err := time.Parse(time.RFC3339, line)
 		return err == nil && now.Sub(at) >= 24*time.Hour
@@ -33,7 +32,7 @@ type Stranded struct {
 	GoneSince time.Time
 }
 
-// after returns s with the time that follows from the look before.
+// after returns s with the time that follows from the observation before.
 func (s Stranded) after(before Stranded, now time.Time) Stranded {
 	switch {
 	case !s.Node.Gone:
@@ -45,25 +44,23 @@ func (s Stranded) after(before Stranded, now time.Time) Stranded {
 	return s
 }
 
-// stranded asks for the node only if a single pod is not ready. With more, nothing is replaced anyway.
-func stranded(ctx context.Context, k Kubernetes, f Facts) (Stranded, error) {
+// StrandedVolume returns the data volume of the only pod that is not ready. With more such pods, nothing is replaced.
+func (f Snapshot) StrandedVolume() (kube.Volume, bool) {
 	var unready []int
 	for ordinal := range f.StatefulSet.Replicas {
 		claim, _ := f.claim(ordinal)
-		if pod, _ := f.pod(ordinal); !pod.Ready && claim.Marked() && claim.Drained != claim.Peer {
+		if pod, _ := f.Pod(ordinal); !pod.Ready && claim.Marked() && claim.Drained != claim.Peer {
 			unready = append(unready, ordinal)
 		}
 	}
 	if len(unready) != 1 {
-		return Stranded{}, nil
+		return kube.Volume{}, false
 	}
-	volume, _ := f.dataVolume(unready[0])
-	node, err := k.LocalNode(ctx, volume)
-	return Stranded{Ordinal: unready[0], Node: node}, err
+	return f.dataVolume(unready[0])
 }
 
 // nodeAway returns since when the node of an ordinal's local volume has been silent or gone; zero if it has not.
-func (f Facts) nodeAway(ordinal int) time.Time {
+func (f Snapshot) nodeAway(ordinal int) time.Time {
 	if f.Stranded.Ordinal != ordinal {
 		return time.Time{}
 	}
@@ -71,13 +68,13 @@ func (f Facts) nodeAway(ordinal int) time.Time {
 }
 
 // nodeLost reports whether that node has been away for so long that it counts as lost.
-func (f Facts) nodeLost(ordinal int, now time.Time, s Settings) bool {
+func (f Snapshot) nodeLost(ordinal int, now time.Time, s Settings) bool {
 	since := f.nodeAway(ordinal)
 	return s.LostNodeAfter > 0 && !since.IsZero() && now.Sub(since) >= s.LostNodeAfter
 }
 
 // lostNode returns the task to request the replacement of a peer whose local volume is on a lost node, or says why not.
-func lostNode(f Facts, p topology.Picture, s Settings) step {
+func lostNode(f Snapshot, p topology.ClusterState, s Settings) step {
 	ordinal := f.Stranded.Ordinal
 	members := membersAt(p, ordinal)
 	if !s.DeleteClaims || s.LostNodeAfter == 0 || f.nodeAway(ordinal).IsZero() || len(members) != 1 || members[0].Answers || f.Fenced(ordinal, p.At) {
@@ -97,8 +94,8 @@ func lostNode(f Facts, p topology.Picture, s Settings) step {
 	case err != nil:
 		return note(true, "it is not replaced, because %s", err)
 	case len(only) > 0:
-		return note(true, "no other peer has an Active copy of %s; bring the node back, or give the shards up with shepherd accept-loss %s", FirstNames(only, mostNames), strings.Join(only, " "))
-	case len(recent(f.State[KeyUnattended], p.At)) >= unattendedPerDay:
+		return note(true, "no other peer has an Active copy of %s; bring the node back, or give the shards up with shepherd accept-loss %s", FirstNames(only, MostNames), strings.Join(only, " "))
+	case len(UnattendedInLastDay(f.State[KeyUnattended], p.At)) >= unattendedPerDay:
 		return note(true, "%d peers were replaced without a person in the last day; replace this one with shepherd replace %s", unattendedPerDay, m.Pod)
 	}
 	r.Unattended = true

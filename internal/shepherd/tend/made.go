@@ -15,14 +15,14 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// KeyMade is the key of the ConfigMap with the copies that shepherd made to replace others: lines of COLLECTION/SHARD,
+// KeyPendingReplacements is the key of the ConfigMap with the copies that shepherd made to replace others: lines of COLLECTION/SHARD,
 // the peer of the new copy and the peer of the other one. It is written before a copy begins, so that a later process
 // knows that one of the two is surplus.
-const KeyMade = "made"
+const KeyPendingReplacements = "made"
 
-// ParseMade parses lines of KeyMade. It skips a line that it cannot read: one copy is then taken as wanted.
-func ParseMade(text string) plan.Made {
-	made := plan.Made{}
+// ParsePendingReplacements parses lines of KeyMade. It skips a line that it cannot read: one copy is then taken as wanted.
+func ParsePendingReplacements(text string) plan.PendingReplacements {
+	made := plan.PendingReplacements{}
 	for line := range strings.Lines(text) {
 		fields := strings.Fields(line)
 		if len(fields) < 3 {
@@ -41,8 +41,8 @@ func ParseMade(text string) plan.Made {
 	return made
 }
 
-// formatMade is the inverse of ParseMade.
-func formatMade(made plan.Made) string {
+// FormatPendingReplacements is the inverse of ParseMade.
+func FormatPendingReplacements(made plan.PendingReplacements) string {
 	var lines []string
 	for shard, copies := range made {
 		for _, by := range slices.Sorted(maps.Keys(copies)) {
@@ -53,42 +53,42 @@ func formatMade(made plan.Made) string {
 	return strings.Join(lines, "")
 }
 
-// rememberMade writes down what a move makes, before it begins.
-func (l *loop) rememberMade(ctx context.Context, m plan.Move) error {
+// storePendingReplacement writes down what a move makes, before it begins.
+func (l *loop) storePendingReplacement(ctx context.Context, m plan.Move) error {
 	if m.Kind == plan.MoveShard { // both copies exist until they are compared
 		m.Instead = m.From
 	}
-	if m.Instead == 0 && !l.facts.Made.Clone().Add(m) {
+	if m.Instead == 0 && !l.snapshot.PendingReplacements.Clone().Add(m) {
 		return nil
 	}
-	return l.o.Store.UpdateState(ctx, func(data map[string]string) {
-		made := ParseMade(data[KeyMade])
+	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
+		made := ParsePendingReplacements(data[KeyPendingReplacements])
 		if made.Add(m) {
-			data[KeyMade] = formatMade(made)
+			data[KeyPendingReplacements] = FormatPendingReplacements(made)
 		}
 	})
 }
 
-// settleMade forgets copies that have replaced the others. It keeps those of moves that this process has begun, because
+// settlePendingReplacements forgets copies that have replaced the others. It keeps those of moves that this process has begun, because
 // peers may not show them yet.
-func (l *loop) settleMade(ctx context.Context, p topology.Picture) {
+func (l *loop) settlePendingReplacements(ctx context.Context, p topology.ClusterState) {
 	busy := func(name plan.ShardName) bool {
 		return slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Shard == name })
 	}
-	if !l.facts.Made.Clone().Settle(p, busy) || l.retries.waits(KeyMade, time.Now()) {
+	if !l.snapshot.PendingReplacements.Clone().Settle(p, busy) || l.retries.waits(KeyPendingReplacements, time.Now()) {
 		return
 	}
-	err := l.o.Store.UpdateState(ctx, func(data map[string]string) {
-		made := ParseMade(data[KeyMade])
+	err := l.options.Store.UpdateState(ctx, func(data map[string]string) {
+		made := ParsePendingReplacements(data[KeyPendingReplacements])
 		if made.Settle(p, busy) {
-			data[KeyMade] = formatMade(made)
+			data[KeyPendingReplacements] = FormatPendingReplacements(made)
 		}
 	})
 	if err != nil {
-		l.retries.failed(KeyMade, time.Now())
-		l.once.say(ctx, KeyMade, slog.LevelWarn, "writing which copies have replaced others: "+err.Error())
+		l.retries.failed(KeyPendingReplacements, time.Now())
+		l.once.say(ctx, KeyPendingReplacements, slog.LevelWarn, "writing which copies have replaced others: "+err.Error())
 		return
 	}
-	l.retries.worked(KeyMade)
-	l.once.over(ctx, KeyMade, "it is written again which copies have replaced others")
+	l.retries.worked(KeyPendingReplacements)
+	l.once.over(ctx, KeyPendingReplacements, "it is written again which copies have replaced others")
 }

@@ -100,7 +100,7 @@ const (
 )
 
 // show sets all gauges from one observation.
-func (m *metrics) show(f Facts, p topology.Picture, o Outlook, seen map[transferKey]time.Time) {
+func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map[transferKey]time.Time) {
 	m.paused.Set(number(f.StatefulSet.Paused))
 	m.unsupported.Set(number(p.Unsupported() != ""))
 	least, _ := MinReplicas(p)
@@ -119,10 +119,10 @@ func (m *metrics) show(f Facts, p topology.Picture, o Outlook, seen map[transfer
 	gone, joined := 0, 0
 	answering := false
 	for _, member := range p.Members {
-		if withoutPod(f, p, member) {
+		if WithoutPod(f, p, member) {
 			gone++
 		}
-		if p.Joined(member.ID) && !o.Goal.Leaving[member.ID] {
+		if p.Joined(member.ID) && !d.Goal.Leaving[member.ID] {
 			joined++
 		}
 		if member.Answers {
@@ -138,7 +138,7 @@ func (m *metrics) show(f Facts, p topology.Picture, o Outlook, seen map[transfer
 		m.silent.WithLabelValues(string(s.Cause)).Inc()
 	}
 	m.blocked.Reset()
-	for _, note := range o.Notes {
+	for _, note := range d.Notes {
 		if note.Warning {
 			m.blocked.WithLabelValues(note.Reason).Add(float64(max(1, note.Count)))
 		}
@@ -150,7 +150,7 @@ func (m *metrics) show(f Facts, p topology.Picture, o Outlook, seen map[transfer
 	m.showShards(p, joined, seen)
 }
 
-func (m *metrics) showShards(p topology.Picture, joined int, seen map[transferKey]time.Time) {
+func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[transferKey]time.Time) {
 	m.replicas.Reset()
 	m.missing.Reset()
 	m.transferAge.Reset()

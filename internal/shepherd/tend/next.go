@@ -7,9 +7,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Outlook is the evaluation of a situation: the goal, the plan to reach it, tasks in Kubernetes, and notes for
-// people.
-type Outlook struct {
+// Decision is the evaluation of a situation: the goal, the plan to reach it, tasks in Kubernetes, and notes for
+// operators.
+type Decision struct {
 	Goal  plan.Goal
 	Plan  plan.Plan
 	Tasks []Task
@@ -23,24 +23,24 @@ type Outlook struct {
 }
 
 // Next returns what tend would do in a situation. It is pure: Run carries out what status shows.
-func Next(f Facts, p topology.Picture, s Settings) Outlook {
-	var o Outlook
-	o.Goal, o.Tasks, o.Notes = Goals(f, p, s)
-	o.Notes = slices.Concat(o.Notes, refusals(p), unreported(p), fullPeers(p))
-	if o.Held, o.Leaderless = unclear(f, p); o.Held != "" {
-		return o
+func Next(f Snapshot, p topology.ClusterState, s Settings) Decision {
+	var d Decision
+	d.Goal, d.Tasks, d.Notes = Goals(f, p, s)
+	d.Notes = slices.Concat(d.Notes, refusals(p), unreported(p), fullPeers(p))
+	if d.Held, d.Leaderless = unclear(f, p); d.Held != "" {
+		return d
 	}
 	if f.StatefulSet.Paused {
-		o.Held, o.Paused = "paused by the annotation on the StatefulSet", true
+		d.Held, d.Paused = "paused by the annotation on the StatefulSet", true
 	}
-	o.Plan = plan.Make(p, o.Goal)
-	o.Notes = append(o.Notes, blocks(o.Goal, o.Plan.Blocked)...)
-	return o
+	d.Plan = plan.Make(p, d.Goal)
+	d.Notes = append(d.Notes, blocks(d.Goal, d.Plan.Blocked)...)
+	return d
 }
 
-// unclear returns why nothing may be changed on the basis of the picture, or "".
-func unclear(f Facts, p topology.Picture) (why string, leaderless bool) {
-	if why := stopping(f.StatefulSet); why != "" {
+// unclear returns why nothing may be changed on the basis of the cluster state, or "".
+func unclear(f Snapshot, p topology.ClusterState) (why string, leaderless bool) {
+	if why := Stopping(f.StatefulSet); why != "" {
 		return why, false
 	}
 	if why := p.Unsupported(); why != "" {

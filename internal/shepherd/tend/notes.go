@@ -12,7 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Note is something that a person should know. It is reported once in the log, as an Event, in status and in a metric
+// Note is something that an operator should know. It is reported once in the log, as an Event, in status and in a metric
 // until it is over.
 type Note struct {
 	// Reason is one word in upper camel case, Text a sentence in lower case.
@@ -21,7 +21,7 @@ type Note struct {
 	// Subject tells notes of one reason apart whose texts may change, for example because they have numbers. Without a
 	// subject, each text is a note of its own.
 	Subject string
-	// Warning is true if a person may have to act.
+	// Warning is true if an operator may have to act.
 	Warning bool
 	// Count is how many shards the note is about; 0 if it is not about shards.
 	Count int
@@ -63,21 +63,21 @@ const (
 // its volume, and the whole cluster may be starting.
 const slowStart = 5 * time.Minute
 
-// needPeople are the verdicts that never end by themselves.
-var needPeople = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey, start.WaitClone, start.WaitRestore}
+// needOperators are the verdicts that never end by themselves.
+var needOperator = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey, start.WaitClone, start.WaitRestore}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.
-func waitingPods(f Facts, now time.Time) []Note {
+func waitingPods(f Snapshot, now time.Time) []Note {
 	var notes []Note
 	for _, claim := range f.Claims {
-		pod, found := f.pod(claim.Ordinal)
+		pod, found := f.Pod(claim.Ordinal)
 		if !found || !pod.Starting || pod.Deleting || claim.Ordinal >= f.StatefulSet.Replicas {
 			continue
 		}
 		slow := now.Sub(pod.Created) >= slowStart
 		switch decision := verdict(claim, pod); {
 		case decision.Verdict == start.WaitLostVolume: // reported with its peer
-		case slices.Contains(needPeople, decision.Verdict), slow && decision.Verdict.Waits():
+		case slices.Contains(needOperator, decision.Verdict), slow && decision.Verdict.Waits():
 			notes = append(notes, Note{
 				Reason: PodWaits, Subject: pod.Name + " " + string(decision.Verdict), Text: fmt.Sprintf("pod %s waits: %s", pod.Name, decision.Why), Warning: true,
 			})
@@ -92,15 +92,15 @@ func waitingPods(f Facts, now time.Time) []Note {
 
 // verdict returns the decision that the start of the pod wrote to its claim. That of an earlier pod says nothing about
 // this one, whose volume may have been restored meanwhile.
-func verdict(claim kube.Claim, pod kube.Pod) start.Decision {
+func verdict(claim kube.Claim, pod kube.Pod) start.StartDecision {
 	if claim.VerdictPod != "" && claim.VerdictPod != pod.UID {
-		return start.Decision{}
+		return start.StartDecision{}
 	}
-	return start.ParseAnnotation(claim.Verdict)
+	return start.ParseStartDecision(claim.Verdict)
 }
 
-// forced reports stops that a person lets happen although they would be held.
-func forced(f Facts) []Note {
+// forced reports stops that an operator lets happen although they would be held.
+func forced(f Snapshot) []Note {
 	var notes []Note
 	for _, pod := range f.Pods {
 		if pod.Deleting && len(pod.StopNow) > 0 {
@@ -112,11 +112,11 @@ func forced(f Facts) []Note {
 }
 
 // heldStops reports the stops that wait. A sidecar that has died no longer renews its report.
-func heldStops(f Facts, now time.Time) []Note {
+func heldStops(f Snapshot, now time.Time) []Note {
 	var notes []Note
 	for _, claim := range f.Claims {
 		held := claim.HeldStop
-		if pod, found := f.pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && now.Sub(held.At) < 2*time.Minute {
+		if pod, found := f.Pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && now.Sub(held.At) < 2*time.Minute {
 			notes = append(notes, Note{Reason: StopHeld, Subject: pod.Name + " " + held.Reason, Text: fmt.Sprintf(
 				"the stop of pod %s is held for at most %s more: %s; the pod annotation %s=%s overrides that",
 				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, kube.AnnotationStopNow, held.Reason)})
@@ -126,7 +126,7 @@ func heldStops(f Facts, now time.Time) []Note {
 }
 
 // strangers reports peers that no pod of the StatefulSet can run, and servers that do not belong to the cluster.
-func strangers(f Facts, p topology.Picture) []Note {
+func strangers(f Snapshot, p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		switch {
@@ -144,17 +144,17 @@ func strangers(f Facts, p topology.Picture) []Note {
 	return notes
 }
 
-// withoutPod reports whether no pod runs the peer or is about to.
-func withoutPod(f Facts, p topology.Picture, m topology.Member) bool {
+// WithoutPod reports whether no pod runs the peer or is about to.
+func WithoutPod(f Snapshot, p topology.ClusterState, m topology.Member) bool {
 	if !p.Joined(m.ID) || m.Answers {
 		return false
 	}
-	_, found := f.pod(m.Ordinal)
+	_, found := f.Pod(m.Ordinal)
 	return m.Ordinal < 0 || !found || replaced(p, m)
 }
 
 // replaced reports whether another member answers from the pod that the member should run in.
-func replaced(p topology.Picture, m topology.Member) bool {
+func replaced(p topology.ClusterState, m topology.Member) bool {
 	if m.Pod == "" {
 		return false
 	}
@@ -167,7 +167,7 @@ func replaced(p topology.Picture, m topology.Member) bool {
 }
 
 // mismatches reports pods that run another peer than the one on their claim, if that one is still a member.
-func mismatches(f Facts, p topology.Picture) []Note {
+func mismatches(f Snapshot, p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		claim, found := f.claim(m.Ordinal)
@@ -198,7 +198,7 @@ func blocks(w plan.Goal, blocked []plan.Block) []Note {
 }
 
 // unread reports what could not be read, each for what depends on it.
-func unread(f Facts) []Note {
+func unread(f Snapshot) []Note {
 	var notes []Note
 	for _, c := range f.Unreadable {
 		notes = append(notes, Note{Reason: Unreadable, Text: fmt.Sprintf("%s; correct the annotation: nothing is done that depends on it, "+
@@ -213,8 +213,8 @@ func unread(f Facts) []Note {
 	if f.NoState != "" {
 		notes = append(notes, Note{Reason: Unreadable, Subject: "ConfigMap", Text: f.NoState + "; no loss counts as accepted, and nothing is balanced", Warning: true})
 	}
-	if f.NoWish != "" {
-		notes = append(notes, Note{Reason: Unreadable, Subject: "autoscaler", Text: f.NoWish + "; no pod is drained for it, and nothing is balanced", Warning: true})
+	if f.NoAutoscaler != "" {
+		notes = append(notes, Note{Reason: Unreadable, Subject: "autoscaler", Text: f.NoAutoscaler + "; no pod is drained for it, and nothing is balanced", Warning: true})
 	}
 	if f.NoNode != "" {
 		notes = append(notes, Note{Reason: Unreadable, Subject: "node", Text: f.NoNode + "; no node counts as lost", Warning: true})

@@ -41,7 +41,7 @@ func TestPodsThatWaitAreToldOf(t *testing.T) {
 			s := wellScene(3)
 			s.f.Pods[1].Starting, s.f.Pods[1].Created = true, now.Add(-c.age)
 			if c.verdict != "" {
-				s.f.Claims[1].Verdict = start.Decision{Verdict: c.verdict, Why: "so it is"}.Annotation()
+				s.f.Claims[1].Verdict = start.StartDecision{Verdict: c.verdict, Why: "so it is"}.Annotation()
 			}
 			var texts []string
 			for _, note := range waitingPods(s.f, now) {
@@ -62,7 +62,7 @@ func TestHeldStops(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	held := kube.HeldStop{Pod: "a", Reason: "shards", Why: "shard c/0 has no other copy", At: now, Until: now.Add(5 * time.Minute)}
-	f := Facts{Pods: []kube.Pod{{Name: "q-0", UID: "a"}}, Claims: []kube.Claim{{HeldStop: kube.ParseHeldStop(held.String())}}}
+	f := Snapshot{Pods: []kube.Pod{{Name: "q-0", UID: "a"}}, Claims: []kube.Claim{{HeldStop: kube.ParseHeldStop(held.String())}}}
 	if notes := heldStops(f, now.Add(time.Minute)); assert.Len(t, notes, 1) {
 		assert.Equal(t, "the stop of pod q-0 is held for at most 4m0s more: shard c/0 has no other copy; the pod annotation qdrant-shepherd.io/stop-now=shards overrides that", notes[0].Text)
 	}

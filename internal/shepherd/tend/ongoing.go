@@ -19,7 +19,7 @@ const (
 )
 
 // ongoingMove is a move that this process started. It is kept only for metrics and logs: what is in progress is read
-// from the picture.
+// from the cluster state.
 type ongoingMove struct {
 	move  plan.Move
 	began time.Time
@@ -42,12 +42,12 @@ const (
 	moveObsolete // the shard is gone
 )
 
-// look derives the outcome of the move from a picture that was taken after it began. moved is the target's replica if
+// observe derives the outcome of the move from a cluster state that was taken after it began. moved is the target's replica if
 // the move is done.
-func (f *ongoingMove) look(p topology.Picture) (result outcome, moved topology.Replica) {
+func (f *ongoingMove) observe(p topology.ClusterState) (result outcome, moved topology.Replica) {
 	switch f.move.Kind {
 	case plan.RemovePeer:
-		return f.due(p.At, !knownByOthers(p, f.move.From), f.patience()), moved
+		return f.due(p.At, !KnownByOthers(p, f.move.From), f.patience()), moved
 	case plan.DropReplica:
 		shard, known := p.Shard(f.move.Shard.Collection, f.move.Shard.Shard)
 		_, there := shard.On(f.move.From)
@@ -108,7 +108,7 @@ func travels(s topology.Shard, m plan.Move) bool {
 // running returns everything in progress: the transfers that any peer sees, whoever started them, and moves that no
 // peer shows. A quiet transfer, or one with a peer that does not answer, does not delay other moves; the plan decides
 // whether its shard may be changed.
-func running(p topology.Picture, ongoing []*ongoingMove, quiet map[transferKey]bool) []plan.Move {
+func running(p topology.ClusterState, ongoing []*ongoingMove, quiet map[transferKey]bool) []plan.Move {
 	var list []plan.Move
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -139,7 +139,7 @@ func (k transferKey) compare(other transferKey) int {
 }
 
 // ages returns when each current transfer was first seen.
-func ages(p topology.Picture, before map[transferKey]time.Time) map[transferKey]time.Time {
+func ages(p topology.ClusterState, before map[transferKey]time.Time) map[transferKey]time.Time {
 	now := map[transferKey]time.Time{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {

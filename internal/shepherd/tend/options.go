@@ -26,9 +26,9 @@ type Kubernetes interface {
 	StatefulSet(ctx context.Context) (kube.StatefulSet, error)
 	Pods(ctx context.Context) ([]kube.Pod, error)
 	Claims(ctx context.Context, upTo int) ([]kube.Claim, error)
-	// Wish returns the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is
+	// DesiredReplicas returns the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is
 	// none.
-	Wish(ctx context.Context) (int, error)
+	DesiredReplicas(ctx context.Context) (int, error)
 	// AnnotateClaim sets annotations; a nil value removes one.
 	AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error
 	// DeletePod deletes the pod only if it still has the uid.
@@ -46,7 +46,7 @@ type Kubernetes interface {
 	Scale(ctx context.Context, from, to int) error
 }
 
-// Store is the ConfigMap that tend shares with the guard and with people.
+// Store is the ConfigMap that tend shares with the guard and with operators.
 type Store interface {
 	State(ctx context.Context) (map[string]string, error)
 	// UpdateState changes the current data, so that concurrent changes by others are kept.
@@ -72,7 +72,7 @@ type Settings struct {
 	Limit              int
 	ReplaceLostVolumes bool
 	// DeleteClaims allows replacements. LostNodeAfter is how long the node of a local volume must be away until its peer is
-	// replaced without a person; 0 means never.
+	// replaced without an operator; 0 means never.
 	DeleteClaims  bool
 	LostNodeAfter time.Duration
 	// Grow says whether claims grow to the sizes of their templates. ResizeRestartAfter is how long a file system may take
@@ -83,7 +83,7 @@ type Settings struct {
 	Untouched []string
 	// DropSurplus says whether to drop all replicas beyond the replication factor, not only those that shepherd made.
 	DropSurplus bool
-	// Quotas are the quotas that the cluster is to have; nil leaves them to people.
+	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
 	Quotas *clusterapi.Quotas
 }
 
@@ -121,12 +121,12 @@ type Options struct {
 	// Backoff is the first wait after an error or a failed move (1 s); it doubles up to MaxBackoff (1 min).
 	Backoff, MaxBackoff time.Duration
 	Registerer          prometheus.Registerer
-	// Pulse is kept up to date while Run runs; it may be nil.
-	Pulse *Pulse
-	Log   *slog.Logger
+	// Heartbeat is kept up to date while Run runs; it may be nil.
+	Heartbeat *Heartbeat
+	Log       *slog.Logger
 }
 
-// Keys of the ConfigMap. The guard reads the first five. People write the others by commands, and tend removes what is
+// Keys of the ConfigMap. The guard reads the first five. Operators write the others by commands, and tend removes what is
 // settled.
 const (
 	KeyMinReplicas = "minReplicas"
@@ -135,12 +135,12 @@ const (
 	KeyDrainable   = "drainable"
 	KeyDeletable   = "deletable"  // UIDs of claims, separated by spaces
 	KeyAcceptLoss  = "acceptLoss" // lines of COLLECTION/SHARD
-	// KeyAcceptOverwrite has those lines of KeyAcceptLoss of which a person also gave up the copies that a peer could
+	// KeyAcceptOverwrite has those lines of KeyAcceptLoss of which an operator also gave up the copies that a peer could
 	// not load.
 	KeyAcceptOverwrite = "acceptOverwrite"
 	KeyScale           = "scale"   // FROM to TO: the numbers of pods before and after
 	KeyReplace         = "replace" // a Replacement
-	// KeyUnattended has the times at which tend began replacements without a person in the last day, one a line.
+	// KeyUnattended has the times at which tend began replacements without an operator in the last day, one a line.
 	KeyUnattended = "unattended"
 )
 
@@ -169,8 +169,8 @@ func (o Options) withDefaults() Options {
 	if o.Registerer == nil {
 		o.Registerer = prometheus.NewRegistry()
 	}
-	if o.Pulse == nil {
-		o.Pulse = &Pulse{}
+	if o.Heartbeat == nil {
+		o.Heartbeat = &Heartbeat{}
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -11,8 +11,8 @@ import (
 // time for the calls around it.
 const silentFor = 10 * time.Minute
 
-// Pulse tells whether the loop still runs. The zero value is the pulse of a loop that has not begun.
-type Pulse struct {
+// Heartbeat tells whether the loop still runs. The zero value is the heartbeat of a loop that has not begun.
+type Heartbeat struct {
 	mu    sync.Mutex
 	last  time.Time
 	bound time.Duration
@@ -20,7 +20,7 @@ type Pulse struct {
 
 // Err returns an error if the loop runs and has been silent for too long. A process that waits for the leader's Lease
 // has no loop, and is well.
-func (p *Pulse) Err() error {
+func (p *Heartbeat) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if silent := time.Since(p.last); !p.last.IsZero() && silent > p.bound {
@@ -30,14 +30,14 @@ func (p *Pulse) Err() error {
 }
 
 // beat records that the loop runs.
-func (p *Pulse) beat(bound time.Duration) {
+func (p *Heartbeat) beat(bound time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last, p.bound = time.Now(), bound
 }
 
 // stop records that the loop has ended.
-func (p *Pulse) stop() {
+func (p *Heartbeat) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last = time.Time{}

@@ -21,7 +21,7 @@ const mostRefusals = 5
 const NoReport = "NoReport"
 
 // unreported reports the peers that answer and do not report their shards. One that only takes long may be busy.
-func unreported(p topology.Picture) []Note {
+func unreported(p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		switch {
@@ -39,7 +39,7 @@ func unreported(p topology.Picture) []Note {
 
 // refusals returns one note for all servers that refuse the API key, because they have one cause. shepherd tries all
 // keys that it has before a server counts as one.
-func refusals(p topology.Picture) []Note {
+func refusals(p topology.ClusterState) []Note {
 	var pods []string
 	for _, s := range p.Silent {
 		if s.Cause == topology.RefusedKey {

@@ -28,7 +28,7 @@ func TestServersThatRefuseTheKey(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			var p topology.Picture
+			var p topology.ClusterState
 			for ordinal, status := range c.statuses {
 				var err error = &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 				if status != 0 {
@@ -36,7 +36,7 @@ func TestServersThatRefuseTheKey(t *testing.T) {
 				}
 				p.Silent = append(p.Silent, topology.Silent{Pod: fmt.Sprintf("q-%d", ordinal), Ordinal: ordinal, Cause: topology.CauseOf(err), Err: err.Error()})
 			}
-			notes := Next(Facts{}, p, Settings{}).Notes
+			notes := Next(Snapshot{}, p, Settings{}).Notes
 			if c.want == "" {
 				assert.Empty(t, notes)
 				return
@@ -52,9 +52,9 @@ func TestServersThatRefuseTheKey(t *testing.T) {
 func TestPeersThatDoNotReportTheirShards(t *testing.T) {
 	t.Parallel()
 	s := wellScene(4)
-	s.views[1].StateErr = context.DeadlineExceeded
-	s.views[2].StateErr = errors.New("the telemetry lacks collections")
-	notes := Next(s.f, s.picture(), Settings{}).Notes
+	s.Views[1].StateErr = context.DeadlineExceeded
+	s.Views[2].StateErr = errors.New("the telemetry lacks collections")
+	notes := Next(s.f, s.State(), Settings{}).Notes
 	assert.Contains(t, notes, Note{Reason: NoReport, Subject: "peer 102 (q-1) is slow",
 		Text: "peer 102 (q-1) answers, and takes long to report its shards: it may be recovering a snapshot"})
 	assert.Contains(t, notes, Note{Reason: NoReport, Subject: "peer 103 (q-2)", Warning: true,

@@ -10,12 +10,12 @@ import (
 
 // renewals returns the task to replace one pod whose server uses a certificate that was renewed. The next one follows
 // when all servers run again.
-func renewals(f Facts, p topology.Picture) []Task {
+func renewals(f Snapshot, p topology.ClusterState) []Task {
 	if !restartable(f, p) {
 		return nil
 	}
 	for _, claim := range f.Claims {
-		pod, running := f.pod(claim.Ordinal)
+		pod, running := f.Pod(claim.Ordinal)
 		if running && claim.Certificates.Restart && claim.Certificates.Pod == pod.UID {
 			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that its server reads the new certificates", pod.Name)}}
 		}
@@ -24,7 +24,7 @@ func renewals(f Facts, p topology.Picture) []Task {
 }
 
 // restartable reports whether all servers run, so that one of them may be restarted.
-func restartable(f Facts, p topology.Picture) bool {
+func restartable(f Snapshot, p topology.ClusterState) bool {
 	waits := func(pod kube.Pod) bool { return !pod.Ready || pod.Deleting || pod.Starting }
 	return !f.StatefulSet.Updating && allThere(f, p) && !slices.ContainsFunc(f.Pods, waits)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Replacement is a request to replace a peer and the claims of its pod. The steps follow from the facts at each look:
+// Replacement is a request to replace a peer and the claims of its pod. The steps follow from the snapshot at each observation:
 //
 //  1. The peer is drained while it runs. If it does not answer, there must be proof that it does not run.
 //  2. Its data claim is marked as retired, and its pod is deleted. The sidecar holds the stop.
@@ -46,8 +46,11 @@ func (r Replacement) String() string {
 	return string(text)
 }
 
+// replacement adds the rules to a request.
+type replacement struct{ Replacement }
+
 // NewReplacement returns the request to replace the peer of an ordinal. It returns an error if that is not safe now.
-func NewReplacement(f Facts, p topology.Picture, ordinal int) (Replacement, error) {
+func NewReplacement(f Snapshot, p topology.ClusterState, ordinal int) (Replacement, error) {
 	if ok, why := p.Quorum(); !ok {
 		return Replacement{}, fmt.Errorf("the cluster cannot decide: %s", why)
 	}
@@ -65,23 +68,23 @@ func NewReplacement(f Facts, p topology.Picture, ordinal int) (Replacement, erro
 		return Replacement{}, fmt.Errorf("pod %s has the only peer; add a pod first", r.Pod)
 	}
 	if why := r.otherAway(f, p, false); why != "" {
-		return r, fmt.Errorf("%s, and no peer is replaced while another one is away", why)
+		return r.Replacement, fmt.Errorf("%s, and no peer is replaced while another one is away", why)
 	}
 	if why := r.otherShardBroken(p); why != "" {
-		return r, errors.New(why)
+		return r.Replacement, errors.New(why)
 	}
 	if key := keyOnAllPeers(p); key != "" && p.Joined(r.Peer) {
-		return r, fmt.Errorf("%s has a copy on every peer, and the server does not report how many a shard key should have, so it would lose one for good; add a pod first", key)
+		return r.Replacement, fmt.Errorf("%s has a copy on every peer, and the server does not report how many a shard key should have, so it would lose one for good; add a pod first", key)
 	}
-	return r, nil
+	return r.Replacement, nil
 }
 
 // replacementAt names the peer and the claims of an ordinal. The peer may have left the cluster already, such as after a
 // replacement that was canceled late.
-func replacementAt(f Facts, p topology.Picture, ordinal int) (Replacement, bool) {
+func replacementAt(f Snapshot, p topology.ClusterState, ordinal int) (replacement, bool) {
 	claim, claimed := f.claim(ordinal)
-	pod, _ := f.pod(ordinal)
-	r := Replacement{Pod: pod.Name, Ordinal: ordinal, Peer: claim.Peer}
+	pod, _ := f.Pod(ordinal)
+	r := replacement{Replacement{Pod: pod.Name, Ordinal: ordinal, Peer: claim.Peer}}
 	for _, v := range f.Volumes {
 		// A claim without a template is from an earlier release: no pod uses it, and nothing would create it again.
 		if v.Ordinal == ordinal && f.StatefulSet.Template(v.Template).Name != "" {
@@ -100,12 +103,12 @@ func replacementAt(f Facts, p topology.Picture, ordinal int) (Replacement, bool)
 }
 
 // membersAt returns the members of the cluster whose address is that of an ordinal.
-func membersAt(p topology.Picture, ordinal int) []topology.Member {
+func membersAt(p topology.ClusterState, ordinal int) []topology.Member {
 	return slices.DeleteFunc(slices.Clone(p.Members), func(m topology.Member) bool { return m.Ordinal != ordinal || !p.Joined(m.ID) })
 }
 
 // keyOnAllPeers names a shard key with a shard that no peer could take another copy of, or returns "".
-func keyOnAllPeers(p topology.Picture) string {
+func keyOnAllPeers(p topology.ClusterState) string {
 	peers := p.Size()
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -119,9 +122,9 @@ func keyOnAllPeers(p topology.Picture) string {
 
 // otherAway names a peer other than the replaced one that does not take part in full, or returns "". A pod without a peer,
 // such as a new one that finds no node, does not count. With held, neither does a peer that still works in a pod that stops.
-func (r Replacement) otherAway(f Facts, p topology.Picture, held bool) string {
+func (r replacement) otherAway(f Snapshot, p topology.ClusterState, held bool) string {
 	for _, m := range p.Members {
-		switch pod, _ := f.pod(m.Ordinal); {
+		switch pod, _ := f.Pod(m.Ordinal); {
 		case m.ID == r.Peer || !p.Joined(m.ID):
 		case !p.Live(m.ID):
 			return fmt.Sprintf("%s does not take part in the cluster", m)
@@ -137,7 +140,7 @@ func (r Replacement) otherAway(f Facts, p topology.Picture, held bool) string {
 
 // otherShardBroken names a shard that the peer does not have and that has no Active copy, or returns "". No claim is deleted
 // while there is one, so the peer must not leave the cluster either.
-func (r Replacement) otherShardBroken(p topology.Picture) string {
+func (r replacement) otherShardBroken(p topology.ClusterState) string {
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			held := slices.ContainsFunc(s.Replicas, func(replica topology.Replica) bool { return replica.Peer == r.Peer })
@@ -150,25 +153,25 @@ func (r Replacement) otherShardBroken(p topology.Picture) string {
 }
 
 // old returns the volumes of the request whose claims still exist.
-func (r Replacement) old(f Facts) []kube.Volume {
+func (r replacement) old(f Snapshot) []kube.Volume {
 	return slices.DeleteFunc(slices.Clone(f.Volumes), func(v kube.Volume) bool { return v.Ordinal != r.Ordinal || !slices.Contains(r.Claims, v.UID) })
 }
 
 // ClaimsGone reports whether no claim of the request exists any more.
-func (r Replacement) ClaimsGone(f Facts) bool { return len(r.old(f)) == 0 }
+func (f Snapshot) ClaimsGone(r Replacement) bool { return len(replacement{r}.old(f)) == 0 }
 
 // inCluster reports whether any peer still lists the replaced one, or a shard still involves it.
-func (r Replacement) inCluster(p topology.Picture) bool {
-	return p.Joined(r.Peer) || knownByOthers(p, r.Peer) || p.Involves(r.Peer)
+func (r replacement) inCluster(p topology.ClusterState) bool {
+	return p.Joined(r.Peer) || KnownByOthers(p, r.Peer) || p.Involves(r.Peer)
 }
 
 // Cancelable reports whether the request can be taken back. While its claims are being deleted it cannot: a new peer might
 // start on one of them.
-func (r Replacement) Cancelable(f Facts) bool {
-	return !slices.ContainsFunc(r.old(f), func(v kube.Volume) bool { return v.Deleting })
+func (f Snapshot) Cancelable(r Replacement) bool {
+	return !slices.ContainsFunc(replacement{r}.old(f), func(v kube.Volume) bool { return v.Deleting })
 }
 
-// step is what a replacement needs at one look.
+// step is what a replacement needs at one observation.
 type step struct {
 	// leaving, running and lost are the peer's entries in the goal.
 	leaving, running, lost bool
@@ -187,7 +190,7 @@ func (s step) enter(w plan.Goal, id clusterapi.PeerID) {
 }
 
 // nextStep returns the next step of the replacement that is requested, or the task to request one for a lost node.
-func nextStep(f Facts, p topology.Picture, s Settings) step {
+func nextStep(f Snapshot, p topology.ClusterState, s Settings) step {
 	if ok, _ := p.Quorum(); !ok || f.NoState != "" {
 		return step{}
 	}
@@ -196,7 +199,7 @@ func nextStep(f Facts, p topology.Picture, s Settings) step {
 		next.tasks = append(next.tasks, unretire(f)...)
 		return next
 	}
-	r := *f.Replacement
+	r := replacement{*f.Replacement}
 	claim, readable := f.claim(r.Ordinal)
 	claimed := readable && slices.Contains(r.Claims, claim.UID)
 	switch {
@@ -210,7 +213,7 @@ func nextStep(f Facts, p topology.Picture, s Settings) step {
 		return r.end("somebody else has deleted its claim")
 	case claimed && claim.Marked() && claim.Peer != r.Peer:
 		return r.end("another peer has started on its claim")
-	case r.ClaimsGone(f):
+	case f.ClaimsGone(r.Replacement):
 		return r.awaitSuccessor(f, p)
 	}
 	m, _ := p.Member(r.Peer)
@@ -233,11 +236,11 @@ func nextStep(f Facts, p topology.Picture, s Settings) step {
 
 // drain empties a peer that answers. It is removed only while its pod is being deleted, so that no Service sends it
 // requests then.
-func (r Replacement) drain(f Facts, p topology.Picture, retired bool) step {
+func (r replacement) drain(f Snapshot, p topology.ClusterState, retired bool) step {
 	if r.Unattended && !retired {
 		return r.end("the peer answers again")
 	}
-	pod, found := f.pod(r.Ordinal)
+	pod, found := f.Pod(r.Ordinal)
 	next := r.doing("its shards move to the other peers while it runs")
 	next.leaving, next.running = true, !retired || found && !pod.Deleting
 	switch {
@@ -251,7 +254,7 @@ func (r Replacement) drain(f Facts, p topology.Picture, retired bool) step {
 }
 
 // giveUp drops the replicas of a peer that does not answer, if it is certain that it does not run and that no shard needs it.
-func (r Replacement) giveUp(f Facts, p topology.Picture, s Settings, m topology.Member, retired bool) step {
+func (r replacement) giveUp(f Snapshot, p topology.ClusterState, s Settings, m topology.Member, retired bool) step {
 	if !retired && f.Fenced(r.Ordinal, p.At) {
 		return r.blocked("it is fenced, and starts again when its pod reaches its peers")
 	}
@@ -260,7 +263,7 @@ func (r Replacement) giveUp(f Facts, p topology.Picture, s Settings, m topology.
 	}
 	if only := onlyCopies(f, p, m); len(only) > 0 {
 		return r.blocked(fmt.Sprintf("no other peer has an Active copy of %s: bring the peer back, or give the shards up with shepherd accept-loss %s",
-			FirstNames(only, mostNames), strings.Join(only, " ")))
+			FirstNames(only, MostNames), strings.Join(only, " ")))
 	}
 	next := r.doing("it does not run, so its replicas are dropped and copied from the other peers")
 	if next.lost = retired; !retired {
@@ -274,17 +277,17 @@ const stoppedFor = time.Minute
 
 // stopped reports whether Kubernetes says that the server of an ordinal does not run, and is not about to. The status of a
 // pod on a node that does not report still says that it runs.
-func (f Facts) stopped(ordinal int, now time.Time) bool {
-	pod, found := f.pod(ordinal)
+func (f Snapshot) stopped(ordinal int, now time.Time) bool {
+	pod, found := f.Pod(ordinal)
 	lasted := min(now.Sub(pod.Created), now.Sub(pod.Changed))
 	return found && !pod.Deleting && lasted >= stoppedFor && (pod.Starting || pod.Crashing && pod.Restarts >= crashRestarts)
 }
 
 // deleteClaims deletes the claims of a peer that has left the cluster. unmarked is true if a new peer could still start on them.
-func (r Replacement) deleteClaims(f Facts, p topology.Picture, s Settings, unmarked bool) step {
+func (r replacement) deleteClaims(f Snapshot, p topology.ClusterState, s Settings, unmarked bool) step {
 	next := r.doing("it has left the cluster, and its claims are deleted")
 	left := slices.DeleteFunc(r.old(f), func(v kube.Volume) bool { return v.Deleting })
-	pod, _ := f.pod(r.Ordinal)
+	pod, _ := f.Pod(r.Ordinal)
 	switch {
 	case unmarked:
 		next.tasks = []Task{r.retire()}
@@ -308,7 +311,7 @@ func (r Replacement) deleteClaims(f Facts, p topology.Picture, s Settings, unmar
 
 // undeletable returns why the claims of the request must not be deleted now, or "". It checks all rules by itself, because
 // the guard decides by it.
-func (r Replacement) undeletable(f Facts, p topology.Picture, s Settings) string {
+func (r replacement) undeletable(f Snapshot, p topology.ClusterState, s Settings) string {
 	switch {
 	case !s.DeleteClaims:
 		return "recovery.deleteClaims is off"
@@ -316,29 +319,29 @@ func (r Replacement) undeletable(f Facts, p topology.Picture, s Settings) string
 		return "the pod has a peer in the cluster"
 	case !wholeWithout(p, r.Peer):
 		return "a shard has no Active copy on the other peers, and its last one may be on the volume"
-	case r.Unattended && len(recent(f.State[KeyUnattended], p.At)) > unattendedPerDay:
+	case r.Unattended && len(UnattendedInLastDay(f.State[KeyUnattended], p.At)) > unattendedPerDay:
 		return "too many peers were replaced without a person in the last day"
 	}
 	return r.otherAway(f, p, false)
 }
 
 // deletable returns the UIDs of the claims that the guard lets tend delete now, separated by spaces.
-func deletable(f Facts, p topology.Picture, s Settings) string {
-	if r := f.Replacement; r != nil && r.undeletable(f, p, s) == "" {
+func deletable(f Snapshot, p topology.ClusterState, s Settings) string {
+	if r := f.Replacement; r != nil && (replacement{*r}).undeletable(f, p, s) == "" {
 		return strings.Join(r.Claims, " ")
 	}
 	return ""
 }
 
-func (r Replacement) awaitSuccessor(f Facts, p topology.Picture) step {
-	pod, found := f.pod(r.Ordinal)
+func (r replacement) awaitSuccessor(f Snapshot, p topology.ClusterState) step {
+	pod, found := f.Pod(r.Ordinal)
 	if successors := membersAt(p, r.Ordinal); found && pod.Ready && len(successors) == 1 && p.Live(successors[0].ID) {
-		return step{tasks: []Task{{Replaced: &r, Text: fmt.Sprintf("ending the replacement of peer %d: %s has taken its place", r.Peer, successors[0])}}}
+		return step{tasks: []Task{{Replaced: &r.Replacement, Text: fmt.Sprintf("ending the replacement of peer %d: %s has taken its place", r.Peer, successors[0])}}}
 	}
 	return r.doing("its claims are gone, and the new pod has yet to join")
 }
 
-func (r Replacement) retire() Task {
+func (r replacement) retire() Task {
 	return Task{
 		Annotate: map[string]*string{kube.AnnotationRetired: new(kube.PeerText(r.Peer))}, Ordinal: r.Ordinal,
 		Text: fmt.Sprintf("marking the claim of pod %s as retired: no shard needs peer %d", r.Pod, r.Peer),
@@ -346,7 +349,7 @@ func (r Replacement) retire() Task {
 }
 
 // unretire removes the marks that a canceled replacement has left. No server may start on a claim that is being deleted.
-func unretire(f Facts) []Task {
+func unretire(f Snapshot) []Task {
 	var list []Task
 	for _, claim := range f.Claims {
 		if v, found := f.dataVolume(claim.Ordinal); claim.Retired != 0 && found && !v.Deleting {
@@ -359,16 +362,16 @@ func unretire(f Facts) []Task {
 	return list
 }
 
-func (r Replacement) doing(what string) step {
+func (r replacement) doing(what string) step {
 	return step{notes: []Note{{Reason: Replacing, Text: fmt.Sprintf("replacing peer %d (%s): %s", r.Peer, r.Pod, what)}}}
 }
 
-func (r Replacement) blocked(why string) step {
+func (r replacement) blocked(why string) step {
 	return step{notes: []Note{{Reason: ReplaceBlocked, Text: fmt.Sprintf("the replacement of peer %d (%s) waits: %s", r.Peer, r.Pod, why), Warning: true}}}
 }
 
-func (r Replacement) end(why string) step {
-	return step{tasks: []Task{{Replaced: &r, Text: fmt.Sprintf("ending the replacement of peer %d (%s) early: %s", r.Peer, r.Pod, why)}}}
+func (r replacement) end(why string) step {
+	return step{tasks: []Task{{Replaced: &r.Replacement, Text: fmt.Sprintf("ending the replacement of peer %d (%s) early: %s", r.Peer, r.Pod, why)}}}
 }
 
 // Store writes the request into the data of the ConfigMap, and reports whether it could: there is only one at a time.
@@ -378,7 +381,7 @@ func (r Replacement) Store(data map[string]string, now time.Time) bool {
 	}
 	data[KeyReplace] = r.String()
 	if r.Unattended {
-		data[KeyUnattended] = strings.Join(append(recent(data[KeyUnattended], now), now.UTC().Format(time.RFC3339)), "\n")
+		data[KeyUnattended] = strings.Join(append(UnattendedInLastDay(data[KeyUnattended], now), now.UTC().Format(time.RFC3339)), "\n")
 	}
 	return true
 }
@@ -399,11 +402,11 @@ func (r Replacement) Stored(data map[string]string) bool {
 // deleteClaims deletes the claims of the replacement, if it still stands. The data claim is the last one: its mark keeps a
 // new peer from starting while any old claim is left.
 func (l *loop) deleteClaims(ctx context.Context, volumes []kube.Volume) error {
-	state, err := l.o.Store.State(ctx)
+	state, err := l.options.Store.State(ctx)
 	if err != nil {
 		return err
 	}
-	if !l.facts.Replacement.Stored(state) {
+	if !l.snapshot.Replacement.Stored(state) {
 		return fmt.Errorf("%w: the request to replace the peer has changed", errHalt)
 	}
 	for _, data := range []bool{false, true} {
@@ -411,7 +414,7 @@ func (l *loop) deleteClaims(ctx context.Context, volumes []kube.Volume) error {
 			if data != (v.Template == kube.DataTemplate) {
 				continue
 			}
-			if err := l.o.Kubernetes.DeleteClaim(ctx, v); err != nil {
+			if err := l.options.Kubernetes.DeleteClaim(ctx, v); err != nil {
 				return err
 			}
 		}

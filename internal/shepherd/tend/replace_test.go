@@ -61,7 +61,7 @@ func (w *replacing) provision(ordinal int) {
 func (w *replacing) request(ordinal int) error {
 	facts, err := Gather(w.t.Context(), w, w, DefaultOrdinals)
 	require.NoError(w.t, err)
-	r, err := NewReplacement(facts, w.picture(), ordinal)
+	r, err := NewReplacement(facts, w.clusterState(), ordinal)
 	if err == nil {
 		require.NoError(w.t, w.UpdateState(w.t.Context(), func(data map[string]string) { r.Store(data, time.Now()) }))
 	}
@@ -249,18 +249,18 @@ func TestReplace(t *testing.T) {
 func TestNoReplacementWhileAnotherShardIsBroken(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	s.hold("c", 102)
-	s.replicas["c"][0].State = clusterapi.Dead
-	_, err := NewReplacement(s.f, s.picture(), 0)
+	s.Hold("c", 102)
+	s.Replicas["c"][0].State = clusterapi.Dead
+	_, err := NewReplacement(s.f, s.State(), 0)
 	assert.EqualError(t, err, "shard c/0 has no Active copy; repair it first")
 }
 
 func TestNoReplacementThatCostsAShardKeyACopy(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	s.hold("c", 101, 102, 103)
-	s.silence(2)
-	p := s.picture()
+	s.Hold("c", 101, 102, 103)
+	s.Silence(2)
+	p := s.State()
 	p.Collections[0].Keyed = true
 	_, err := NewReplacement(s.f, p, 2)
 	assert.ErrorContains(t, err, "has a copy on every peer")
@@ -339,7 +339,7 @@ func TestLostNode(t *testing.T) {
 func TestRecent(t *testing.T) {
 	t.Parallel()
 	at := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339) }
-	assert.Equal(t, []string{at(23 * time.Hour), "garbage", at(-time.Hour)}, recent(strings.Join([]string{at(24 * time.Hour), at(23 * time.Hour), "garbage", at(-time.Hour)}, "\n"), now))
+	assert.Equal(t, []string{at(23 * time.Hour), "garbage", at(-time.Hour)}, UnattendedInLastDay(strings.Join([]string{at(24 * time.Hour), at(23 * time.Hour), "garbage", at(-time.Hour)}, "\n"), now))
 }
 
 // TestLawsOfReplacements holds what tend does and what the guard allows against the rules, in random situations of a replacement of
@@ -352,26 +352,26 @@ func TestLawsOfReplacements(t *testing.T) {
 		n := rapid.IntRange(3, 5).Draw(t, "peers")
 		s := wellScene(n)
 		r := Replacement{Pod: "q-0", Peer: 101, Claims: []string{"old"}, Unattended: rapid.Bool().Draw(t, "unattended")}
-		for i := range s.views {
-			s.views[i].Cluster.Raft.Leader = 102
+		for i := range s.Views {
+			s.Views[i].Cluster.Raft.Leader = 102
 		}
 		holders := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) clusterapi.PeerID {
 			return clusterapi.PeerID(101 + rapid.IntRange(0, n-1).Draw(t, "peer"))
 		}),
 			1, 2, rapid.ID).Draw(t, "holders")
-		s.hold("c", holders...)
+		s.Hold("c", holders...)
 		if rarely("dead copy") {
-			s.replicas["c"][0].State = clusterapi.Dead
+			s.Replicas["c"][0].State = clusterapi.Dead
 		}
 		removed, silent, otherAway := rapid.Bool().Draw(t, "removed"), rapid.Bool().Draw(t, "silent"), rarely("another away")
 		if removed {
-			s.forget(101)
+			s.Remove(101)
 		}
 		if silent {
-			s.silence(0)
+			s.Silence(0)
 		}
 		if otherAway {
-			s.silence(n - 1)
+			s.Silence(n - 1)
 		}
 		uid, deleting, earlier := "old", rapid.Bool().Draw(t, "claim deleting"), rapid.IntRange(0, 3).Draw(t, "unattended today")
 		if rarely("new claim") {
@@ -389,9 +389,9 @@ func TestLawsOfReplacements(t *testing.T) {
 		s.f.State = map[string]string{KeyDeletable: "old", KeyUnattended: strings.Repeat(now.Format(time.RFC3339)+"\n", earlier)}
 		settings := Settings{Strategy: plan.Count, DeleteClaims: !rarely("off"), LostNodeAfter: 30 * time.Minute}
 
-		copyElsewhere := slices.ContainsFunc(s.replicas["c"], func(c clusterapi.Replica) bool { return c.Peer != 101 && c.State == clusterapi.Active })
+		copyElsewhere := slices.ContainsFunc(s.Replicas["c"], func(c clusterapi.Replica) bool { return c.Peer != 101 && c.State == clusterapi.Active })
 		safe := settings.DeleteClaims && removed && !otherAway && copyElsewhere && !slices.Contains(holders, 101) && (!r.Unattended || earlier <= 2)
-		p := s.picture()
+		p := s.State()
 		if Guarding(s.f, p, settings).Deletable != "" {
 			seen["allowed"]++
 			require.True(t, safe, "the guard allows a deletion")

@@ -27,15 +27,15 @@ func Run(ctx context.Context, options Options) error {
 	if err != nil {
 		return err
 	}
-	if l.o.Events != nil {
+	if l.options.Events != nil {
 		var writing sync.WaitGroup
 		defer writing.Wait()
 		writing.Go(func() { l.outbox.write(ctx) })
 	}
-	defer l.o.Pulse.stop()
+	defer l.options.Heartbeat.stop()
 	defer l.comparer.Wait()
 	for {
-		wait := l.tick(ctx)
+		wait := l.reconcile(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -46,7 +46,7 @@ func Run(ctx context.Context, options Options) error {
 
 // loop holds state between observations. It may be lost at any time: it serves confirmation, metrics and logs only.
 type loop struct {
-	o        Options
+	options  Options
 	metrics  *metrics
 	once     *onceLog
 	actor    *act.Actor
@@ -58,26 +58,26 @@ type loop struct {
 
 	conditions    conditions
 	notes, allows act.Confirm[string]
-	told          map[string]telling // notes, by their keys
+	reported      map[string]reportedNote // notes, by their keys
 	ongoing       []*ongoingMove
 	seen          map[transferKey]time.Time
 	transfers     map[transferKey]watched
 	// retries delays moves, again delays tasks, recoveries delays taking over the leader's state.
 	retries, again, recoveries *backoff[string]
 	targets                    *failedTargets
-	volumes                    volumes
-	fullness                   fullness
+	volumes                    spaceHistory
+	fullness                   quotaHistory
 	speed                      float64 // see Facts.Speed
-	wish                       wish
-	suspicion                  suspicion
+	wish                       desiredReplicas
+	lag                        lagDetector
 	drains                     map[clusterapi.PeerID]*drain
 	rebalance                  *rebalance
 	guard                      Guard
 	guarded                    time.Time
 
 	// The current observation.
-	facts Facts
-	pods  map[clusterapi.PeerID]string
+	snapshot Snapshot
+	pods     map[clusterapi.PeerID]string
 }
 
 func newLoop(options Options) (*loop, error) {
@@ -88,11 +88,11 @@ func newLoop(options Options) (*loop, error) {
 	}
 	confirm := act.Confirm[string]{Needed: o.Confirm}
 	l := &loop{
-		o: o, metrics: m, observer: &topology.Observer{Timeout: o.Timeout}, once: &onceLog{log: o.Log, said: map[string]string{}},
-		conditions: conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.hasty()}}, notes: confirm, allows: confirm, told: map[string]telling{},
+		options: o, metrics: m, observer: &topology.Observer{Timeout: o.Timeout}, once: &onceLog{log: o.Log, said: map[string]string{}},
+		conditions: conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.minInterval()}}, notes: confirm, allows: confirm, reported: map[string]reportedNote{},
 		drains:  map[clusterapi.PeerID]*drain{},
 		retries: newBackoff[string](o.Backoff, o.MaxBackoff), again: newBackoff[string](o.Backoff, o.MaxBackoff),
-		recoveries: newBackoff[string](recoverFirst, recoverMost), targets: newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff), volumes: volumes{}, fullness: fullness{},
+		recoveries: newBackoff[string](recoverFirst, recoverMost), targets: newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff), volumes: spaceHistory{}, fullness: quotaHistory{},
 	}
 	if l.comparer, err = consistency.New(o.Compare, o.Log, o.Registerer); err != nil {
 		return nil, fmt.Errorf("registering metrics: %w", err)
@@ -101,39 +101,39 @@ func newLoop(options Options) (*loop, error) {
 	l.actor = &act.Actor{
 		Method: o.Method, Allowed: l.allowed,
 		Cluster: func(m topology.Member) act.Cluster { return o.Peer(l.pods[m.ID]) },
-		Look: func(ctx context.Context) topology.Picture {
-			p, _ := l.observer.Observe(ctx, Targets(l.facts, o.Pod, o.Peer))
-			return l.facts.WithoutLostVoters(p)
+		Look: func(ctx context.Context) topology.ClusterState {
+			p, _ := l.observer.Observe(ctx, Targets(l.snapshot, o.Pod, o.Peer))
+			return l.snapshot.WithoutLostVoters(p)
 		},
 	}
 	return l, nil
 }
 
-// tick makes one observation and acts on it. It returns how long to wait for the next one.
-func (l *loop) tick(ctx context.Context) time.Duration {
+// reconcile makes one observation and acts on it. It returns how long to wait for the next one.
+func (l *loop) reconcile(ctx context.Context) time.Duration {
 	l.beat()
-	facts, err := Gather(ctx, l.o.Kubernetes, l.o.Store, l.o.Ordinals)
+	facts, err := Gather(ctx, l.options.Kubernetes, l.options.Store, l.options.Ordinals)
 	if ctx.Err() != nil {
 		return 0
 	}
 	if err != nil {
-		return l.blind(ctx, err)
+		return l.onAPIError(ctx, err)
 	}
 	l.retries.worked(targetKubernetes)
 	l.once.over(ctx, targetKubernetes, "Kubernetes answers again")
 	began := time.Now()
-	p, views := l.observer.Observe(ctx, Targets(facts, l.o.Pod, l.o.Peer))
+	p, views := l.observer.Observe(ctx, Targets(facts, l.options.Pod, l.options.Peer))
 	if ctx.Err() != nil {
 		return 0
 	}
 	p = facts.WithoutLostVoters(p)
-	facts.Wish = l.wish.last(facts.Wish, time.Now())
-	facts.Stranded = facts.Stranded.after(l.facts.Stranded, time.Now())
+	facts.DesiredReplicas = l.wish.last(facts.DesiredReplicas, time.Now())
+	facts.Stranded = facts.Stranded.after(l.snapshot.Stranded, time.Now())
 	facts.Avoid, facts.Arrived, facts.Speed = l.targets.avoid(time.Now()), l.volumes.arrived(facts, p), l.speed
-	facts.Copying = l.o.Copying != nil && l.o.Copying()
-	l.fullness.look(p)
+	facts.Copying = l.options.Copying != nil && l.options.Copying()
+	l.fullness.observe(p)
 	facts.Relieve, facts.Filled = l.fullness.forLong(p.At)
-	l.facts = facts
+	l.snapshot = facts
 	l.pods = map[clusterapi.PeerID]string{}
 	for _, view := range views {
 		if view.Err == nil {
@@ -145,84 +145,86 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	}
 	l.recordSilent(ctx, p)
 	l.compareReplicas(ctx, p, began)
-	facts = l.facts
-	o := Next(facts, p, l.o.Settings)
-	lasting := l.findBehind(ctx, p)
-	o.Notes = append(o.Notes, behindNotes(lasting)...)
+	facts = l.snapshot
+	d := Next(facts, p, l.options.Settings)
+	lasting := l.findLagging(ctx, p)
+	d.Notes = append(d.Notes, laggingNotes(lasting)...)
 	l.watchTransfers(p)
-	o.Notes = append(o.Notes, l.quietNotes(p, o.Goal.Leaving)...)
+	d.Notes = append(d.Notes, l.quietNotes(p, d.Goal.Leaving)...)
 	l.forgetGone(p)
-	l.metrics.show(facts, p, o, l.seen)
-	l.recordNotes(ctx, o)
-	l.tellHeld(ctx, o)
+	l.metrics.show(facts, p, d, l.seen)
+	l.recordNotes(ctx, d)
+	l.reportHeld(ctx, d)
 	l.settle(ctx, p)
 	guarded := facts
-	guarded.StatefulSet.Paused = guarded.StatefulSet.Paused || l.o.DryRun // in both cases nobody would drain a pod
-	l.keepGuard(ctx, Guarding(guarded, p, l.o.Settings), p.At)
+	guarded.StatefulSet.Paused = guarded.StatefulSet.Paused || l.options.DryRun // in both cases nobody would drain a pod
+	l.reconcileGuard(ctx, Guarding(guarded, p, l.options.Settings), p.At)
 	l.grow(ctx)
-	if l.o.DryRun {
-		l.recordPlan(ctx, o)
-		return l.o.Interval
+	if l.options.DryRun {
+		l.recordPlan(ctx, d)
+		return l.options.Interval
 	}
-	if o.Held != "" {
-		l.held(ctx, p, o)
-		l.recordPlan(ctx, o)
+	if d.Held != "" {
+		l.held(ctx, p, d)
+		l.recordPlan(ctx, d)
 		if len(l.pods) == 0 {
-			return max(l.o.Interval, l.retries.failed(targetQdrant, time.Now()))
+			return max(l.options.Interval, l.retries.failed(targetQdrant, time.Now()))
 		}
-		return l.o.Interval
+		return l.options.Interval
 	}
-	l.recoverBehind(ctx, p, lasting)
-	return l.work(ctx, p, o)
+	l.resync(ctx, p, lasting)
+	return l.work(ctx, p, d)
 }
 
-func (l *loop) beat() { l.o.Pulse.beat(silentFor + max(l.o.Interval, l.o.MaxBackoff)) }
+func (l *loop) beat() {
+	l.options.Heartbeat.beat(silentFor + max(l.options.Interval, l.options.MaxBackoff))
+}
 
 // held handles an observation at which nothing is changed in the cluster. Claims are still marked while paused.
 // Drains end if the release is being deleted.
-func (l *loop) held(ctx context.Context, p topology.Picture, o Outlook) {
+func (l *loop) held(ctx context.Context, p topology.ClusterState, d Decision) {
 	switch {
-	case o.Leaderless:
-		l.conditions.leaderless(l.facts, p, o.Goal)
-	case o.Paused:
-		tasks := slices.DeleteFunc(slices.Clone(o.Tasks), func(c Task) bool { return !c.marks() })
-		l.conditions.see(l.facts, p, Outlook{Goal: o.Goal, Tasks: tasks}, nil, false)
+	case d.Leaderless:
+		l.conditions.leaderless(l.snapshot, p, d.Goal)
+	case d.Paused:
+		tasks := slices.DeleteFunc(slices.Clone(d.Tasks), func(c Task) bool { return !c.marks() })
+		l.conditions.observe(l.snapshot, p, Decision{Goal: d.Goal, Tasks: tasks}, nil, false)
 		l.doTasks(ctx, p, tasks)
 	default:
 		l.conditions.none()
 	}
-	if stopping(l.facts.StatefulSet) != "" {
+	if Stopping(l.snapshot.StatefulSet) != "" {
 		clear(l.drains)
 		l.rebalance = nil
 	}
 }
 
-// work carries out the confirmed part of the outlook.
-func (l *loop) work(ctx context.Context, p topology.Picture, o Outlook) time.Duration {
-	moving := l.facts.Comparisons.Balancing() || slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Why == plan.WhyBalance })
-	l.conditions.see(l.facts, p, o, l.drains, moving)
-	moves := l.conditions.moves(l.facts, p, o)
+// work carries out the confirmed part of the decision.
+func (l *loop) work(ctx context.Context, p topology.ClusterState, d Decision) time.Duration {
+	moving := l.snapshot.Comparisons.Balancing() || slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Why == plan.WhyBalance })
+	l.conditions.observe(l.snapshot, p, d, l.drains, moving)
+	moves := l.conditions.moves(l.snapshot, p, d)
 	// Moves that depend on an earlier move are planned again after that one.
-	pending := len(moves) < len(o.Plan.Now()) || len(l.conditions.tasks(l.facts, o.Tasks)) < len(o.Tasks)
-	l.tellDrains(ctx, p, o.Goal.Leaving)
-	if l.conditions.confirmed[wholeOf(l.facts, p, o.Goal)] {
-		l.tellRebalance(ctx, p, o)
+	pending := len(moves) < len(d.Plan.Now()) || len(l.conditions.tasks(l.snapshot, d.Tasks)) < len(d.Tasks)
+	l.reportDrains(ctx, p, d.Goal.Leaving)
+	if l.conditions.confirmed[wholeOf(l.snapshot, p, d.Goal)] {
+		l.reportRebalance(ctx, p, d)
 	}
-	l.doTasks(ctx, p, o.Tasks)
+	l.doTasks(ctx, p, d.Tasks)
 	l.abortStuck(ctx, p)
-	l.settleMade(ctx, p)
+	l.settlePendingReplacements(ctx, p)
 	l.begin(ctx, p, moves)
 	return l.pace(p, pending)
 }
 
-// begin starts the moves that may start now. After an error it starts no more moves on this picture. A move that waits
+// begin starts the moves that may start now. After an error it starts no more moves on this cluster state. A move that waits
 // for its next attempt takes no place: no other move depends on it, because plan.Plan.Now returns only the first of
 // each shard, and no removal of a peer that a move involves.
-func (l *loop) begin(ctx context.Context, p topology.Picture, moves []plan.Move) {
+func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.Move) {
 	ready := slices.DeleteFunc(act.Possible(p, moves), func(m plan.Move) bool { return l.retries.waits(subject(m), p.At) })
 	// The server tries again and again to recover the receiver of a failed move. That must not keep it from being dropped.
-	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.facts.Comparisons.Failed)
-	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.o.Settings.Limit, p.Size())) {
+	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.snapshot.Comparisons.Failed)
+	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.options.Settings.Limit, p.Size())) {
 		if !l.start(ctx, p, m) {
 			return
 		}
@@ -230,12 +232,12 @@ func (l *loop) begin(ctx context.Context, p topology.Picture, moves []plan.Move)
 }
 
 // start begins one move and reports whether others may start too.
-func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool {
+func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) bool {
 	now := time.Now()
 	m.Method = l.actor.MethodOf(ctx, p, m)
-	comparisons, err := l.rememberTransfer(ctx, p, m)
+	comparisons, err := l.storeTransfer(ctx, p, m)
 	if err == nil {
-		err = l.rememberMade(ctx, m)
+		err = l.storePendingReplacement(ctx, m)
 	}
 	if err != nil {
 		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, fmt.Sprintf("not started: %s: %s", m, err))
@@ -252,17 +254,17 @@ func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool 
 		l.once.say(ctx, "halt", slog.LevelWarn, err.Error())
 		return false
 	case errors.Is(err, act.ErrNotYet):
-		if l.retries.failed(subject(m), now) >= l.o.MaxBackoff {
+		if l.retries.failed(subject(m), now) >= l.options.MaxBackoff {
 			l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, "still refused: "+err.Error())
 		}
 		return true
 	case errors.Is(err, act.ErrLeftBehind):
-		l.o.Log.WarnContext(ctx, "could not delete a temporary snapshot", "error", err.Error())
+		l.options.Log.WarnContext(ctx, "could not delete a temporary snapshot", "error", err.Error())
 	case err != nil && answered && answer.Status < http.StatusInternalServerError:
 		l.failed(ctx, m, fmt.Sprintf("%d %s", answer.Status, answer.Message))
 		return false
 	case err != nil:
-		// It is unknown whether the cluster has accepted the move; the next pictures will show it. This happens
+		// It is unknown whether the cluster has accepted the move; the next cluster states will show it. This happens
 		// during the election of another leader, when the server stops waiting for its consensus.
 		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, err.Error())
 	}
@@ -279,7 +281,7 @@ func (l *loop) start(ctx context.Context, p topology.Picture, m plan.Move) bool 
 		l.metrics.rebalances.WithLabelValues(started).Inc()
 		l.record(ctx, slog.LevelInfo, "RebalanceStarted", "spreading replicas over the peers")
 	}
-	l.o.Log.InfoContext(ctx, "started: "+m.String(), "why", m.Why, "bytes", m.Bytes, "method", m.Method, "request", request)
+	l.options.Log.InfoContext(ctx, "started: "+m.String(), "why", m.Why, "bytes", m.Bytes, "method", m.Method, "request", request)
 	return true
 }
 
@@ -295,8 +297,8 @@ func subject(m plan.Move) string {
 }
 
 // forgetGone forgets the failures of shards and peers that no longer exist, because collections come and go while
-// this process runs. A picture without a peer that has reported its shards does not show which are gone.
-func (l *loop) forgetGone(p topology.Picture) {
+// this process runs. A cluster state without a peer that has reported its shards does not show which are gone.
+func (l *loop) forgetGone(p topology.ClusterState) {
 	if !slices.ContainsFunc(p.Members, func(m topology.Member) bool { return p.Live(m.ID) && m.Reported }) {
 		return
 	}
@@ -331,10 +333,10 @@ func (l *loop) failed(ctx context.Context, m plan.Move, why string) {
 }
 
 // settle counts, logs and forgets the moves that have ended.
-func (l *loop) settle(ctx context.Context, p topology.Picture) {
+func (l *loop) settle(ctx context.Context, p topology.ClusterState) {
 	l.ongoing = slices.DeleteFunc(l.ongoing, func(f *ongoingMove) bool {
-		result, moved := f.look(p)
-		if l.facts.Comparisons.Failed(f.move) {
+		result, moved := f.observe(p)
+		if l.snapshot.Comparisons.Failed(f.move) {
 			result = moveFailed
 		}
 		if f.unsure && (f.seen || result == moveDone) {
@@ -361,16 +363,16 @@ func (l *loop) settle(ctx context.Context, p topology.Picture) {
 				l.rebalance.moves++
 				l.rebalance.bytes += max(moved.Bytes, 0)
 			}
-			l.o.Log.InfoContext(ctx, "finished: "+f.move.String(), "why", f.move.Why, "seconds", seconds, "points", moved.Points, "bytes", moved.Bytes)
+			l.options.Log.InfoContext(ctx, "finished: "+f.move.String(), "why", f.move.Why, "seconds", seconds, "points", moved.Points, "bytes", moved.Bytes)
 		case moveFailed:
 			if f.unsure {
 				wait := l.retries.failed(subject(f.move), time.Now())
-				l.o.Log.InfoContext(ctx, "will retry, because the cluster did not accept it: "+f.move.String(), "why", f.move.Why, "retry", wait.String())
+				l.options.Log.InfoContext(ctx, "will retry, because the cluster did not accept it: "+f.move.String(), "why", f.move.Why, "retry", wait.String())
 				return true
 			}
 			l.failed(ctx, f.move, "it has ended without its result")
 		case moveObsolete:
-			l.o.Log.InfoContext(ctx, "the shard is gone: "+f.move.String(), "why", f.move.Why)
+			l.options.Log.InfoContext(ctx, "the shard is gone: "+f.move.String(), "why", f.move.Why)
 		}
 		return true
 	})
@@ -379,11 +381,11 @@ func (l *loop) settle(ctx context.Context, p topology.Picture) {
 // abortStuck aborts transfers that will not end by themselves: a peer of them has been away for a long time, or they
 // have shown no progress for a very long time. The server aborts the first kind itself when that peer comes back, but
 // until then the shard could not be changed.
-func (l *loop) abortStuck(ctx context.Context, p topology.Picture) {
+func (l *loop) abortStuck(ctx context.Context, p topology.ClusterState) {
 	for _, key := range slices.SortedFunc(maps.Keys(l.transfers), transferKey.compare) {
 		w, shard := l.transfers[key], key.name()
 		why := w.stuck(p.At, l.patience(p, key))
-		if why == "" || !w.away.IsZero() && !l.conditions.confirmed[key.stuck()] || l.facts.GivenUp[shard] || l.retries.waits(abortSubject(shard), p.At) {
+		if why == "" || !w.away.IsZero() && !l.conditions.confirmed[key.stuck()] || l.snapshot.GivenUp[shard] || l.retries.waits(abortSubject(shard), p.At) {
 			continue
 		}
 		l.retries.failed(abortSubject(shard), p.At)
@@ -392,7 +394,7 @@ func (l *loop) abortStuck(ctx context.Context, p topology.Picture) {
 			l.once.say(ctx, "begin/"+abortSubject(shard), slog.LevelWarn, err.Error())
 		}
 		if err == nil {
-			l.o.Log.WarnContext(ctx, "aborted a transfer", "shard", shard.String(), "from", key.from, "to", key.to, "why", why)
+			l.options.Log.WarnContext(ctx, "aborted a transfer", "shard", shard.String(), "from", key.from, "to", key.to, "why", why)
 		}
 	}
 }
@@ -405,14 +407,14 @@ var errHalt = errors.New("no change now")
 // nothing, and so that a scale or a pause takes effect at the last moment.
 func (l *loop) allowed(ctx context.Context) error {
 	l.beat()
-	if l.o.Leading != nil && !l.o.Leading() {
+	if l.options.Leading != nil && !l.options.Leading() {
 		return fmt.Errorf("%w: another process leads", errHalt)
 	}
-	now, err := l.o.Kubernetes.StatefulSet(ctx)
+	now, err := l.options.Kubernetes.StatefulSet(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errHalt, err)
 	}
-	was := l.facts.StatefulSet
+	was := l.snapshot.StatefulSet
 	now.Updating = was.Updating
 	if now != was {
 		return fmt.Errorf("%w: the StatefulSet has changed", errHalt)
@@ -421,7 +423,7 @@ func (l *loop) allowed(ctx context.Context) error {
 }
 
 // doTasks carries out the confirmed tasks. It forgets the retries of tasks that are no longer in the list.
-func (l *loop) doTasks(ctx context.Context, p topology.Picture, tasks []Task) {
+func (l *loop) doTasks(ctx context.Context, p topology.ClusterState, tasks []Task) {
 	texts := map[string]bool{}
 	for _, task := range tasks {
 		texts[task.Text] = true
@@ -431,11 +433,11 @@ func (l *loop) doTasks(ctx context.Context, p topology.Picture, tasks []Task) {
 		text, is := strings.CutPrefix(subject, "task/")
 		return is && !texts[text]
 	})
-	for _, task := range l.conditions.tasks(l.facts, tasks) {
+	for _, task := range l.conditions.tasks(l.snapshot, tasks) {
 		if l.again.waits(task.Text, time.Now()) {
 			continue
 		}
-		// The facts show the result a moment later; do not repeat the task until then.
+		// The snapshot shows the result a moment later; do not repeat the task until then.
 		l.again.failed(task.Text, time.Now())
 		err := l.allowed(ctx)
 		if err == nil {
@@ -452,20 +454,20 @@ func (l *loop) doTasks(ctx context.Context, p topology.Picture, tasks []Task) {
 	}
 }
 
-func (l *loop) do(ctx context.Context, p topology.Picture, task Task) error {
+func (l *loop) do(ctx context.Context, p topology.ClusterState, task Task) error {
 	switch {
 	case task.Annotate != nil:
-		return l.o.Kubernetes.AnnotateClaim(ctx, task.Ordinal, task.Annotate)
+		return l.options.Kubernetes.AnnotateClaim(ctx, task.Ordinal, task.Annotate)
 	case task.Force:
-		return l.o.Kubernetes.ForceDeletePod(ctx, task.Delete.Name, task.Delete.UID)
+		return l.options.Kubernetes.ForceDeletePod(ctx, task.Delete.Name, task.Delete.UID)
 	case task.Delete.Name != "":
-		return l.o.Kubernetes.DeletePod(ctx, task.Delete.Name, task.Delete.UID)
+		return l.options.Kubernetes.DeletePod(ctx, task.Delete.Name, task.Delete.UID)
 	case task.DeleteClaims != nil:
 		return l.deleteClaims(ctx, task.DeleteClaims)
 	case task.Replace != nil:
-		return l.o.Store.UpdateState(ctx, func(data map[string]string) { task.Replace.Store(data, time.Now()) })
+		return l.options.Store.UpdateState(ctx, func(data map[string]string) { task.Replace.Store(data, time.Now()) })
 	case task.Replaced != nil:
-		return l.o.Store.UpdateState(ctx, task.Replaced.Forget)
+		return l.options.Store.UpdateState(ctx, task.Replaced.Forget)
 	case task.Scale != ScaleRequest{}:
 		return l.scale(ctx, task.Scale)
 	case task.Scaled != ScaleRequest{}:
@@ -473,10 +475,10 @@ func (l *loop) do(ctx context.Context, p topology.Picture, task Task) error {
 	case task.Quotas != nil:
 		return l.actor.SetQuotas(ctx, p, *task.Quotas)
 	default:
-		return l.o.Store.UpdateState(ctx, func(data map[string]string) {
+		return l.options.Store.UpdateState(ctx, func(data map[string]string) {
 			for _, key := range []string{KeyAcceptLoss, KeyAcceptOverwrite} {
 				if list, there := data[key]; there {
-					data[key] = withoutLosses(list, task.Forget)
+					data[key] = WithoutLosses(list, task.Forget)
 				}
 			}
 		})
@@ -508,35 +510,35 @@ func taskReason(task Task) string {
 
 // pace returns how long to wait for the next observation: Fast while a move is in progress, at most half a second
 // while the server recovers a replica, and a second while a change awaits confirmation and all peers answer.
-func (l *loop) pace(p topology.Picture, pending bool) time.Duration {
+func (l *loop) pace(p topology.ClusterState, pending bool) time.Duration {
 	if len(l.ongoing) > 0 || l.comparer.Urgent() {
-		return l.o.Fast
+		return l.options.Fast
 	}
-	if l.facts.Comparisons.Recovering(p) {
-		return l.o.hasty() / 2
+	if l.snapshot.Comparisons.Recovering(p) {
+		return l.options.minInterval() / 2
 	}
 	if !pending {
-		return l.o.Interval
+		return l.options.Interval
 	}
 	for _, m := range p.Members {
 		if p.Joined(m.ID) && !m.Answers {
-			return l.o.Interval
+			return l.options.Interval
 		}
 	}
-	return l.o.hasty()
+	return l.options.minInterval()
 }
 
-// hasty is the shortest time between two observations that confirm a change.
-func (o Options) hasty() time.Duration { return min(o.Interval, time.Second) }
+// minInterval is the shortest time between two observations that confirm a change.
+func (o Options) minInterval() time.Duration { return min(o.Interval, time.Second) }
 
-// blind handles an observation without an answer from Kubernetes. It is unknown then which peers should leave, so
+// onAPIError handles an observation without an answer from Kubernetes. It is unknown then which peers should leave, so
 // nothing is changed. The guard is told so if its ConfigMap can be written: what it was told before may no longer be
 // true, and the API server may be refusing only what tend has to read.
-func (l *loop) blind(ctx context.Context, err error) time.Duration {
+func (l *loop) onAPIError(ctx context.Context, err error) time.Duration {
 	l.metrics.failures.WithLabelValues(targetKubernetes).Inc()
-	l.conditions.blind()
-	l.suspicion = suspicion{}
+	l.conditions.onAPIError()
+	l.lag = lagDetector{}
 	l.once.say(ctx, targetKubernetes, slog.LevelWarn, err.Error())
-	l.keepGuard(ctx, l.guard.unseen(err), time.Now())
+	l.reconcileGuard(ctx, closedGuard(l.guard, err), time.Now())
 	return l.retries.failed(targetKubernetes, time.Now())
 }

@@ -88,7 +88,7 @@ func TestDrain(t *testing.T) {
 		w.eventually("it is told", func() bool { return w.told("DrainTurnedRound") })
 		w.eventually("all are even again", func() bool {
 			for ordinal := range 5 {
-				if len(w.picture().Replicas(w.id(ordinal))) != 4 {
+				if len(w.clusterState().Replicas(w.id(ordinal))) != 4 {
 					return false
 				}
 			}
@@ -202,7 +202,7 @@ func TestRebalance(t *testing.T) {
 		w.eventually("the new peers own their part", func() bool { return w.told("RebalanceFinished: rebalanced: 8 moves, 8000 bytes") })
 		assert.True(t, w.whole("c", 10, 2, 5))
 		for ordinal := range 5 {
-			assert.Len(t, w.picture().Replicas(w.id(ordinal)), 4, "replicas of q-%d", ordinal)
+			assert.Len(t, w.clusterState().Replicas(w.id(ordinal)), 4, "replicas of q-%d", ordinal)
 		}
 		assert.InDelta(t, 1, w.metric("rebalances_total", finished), 0)
 		assert.True(t, w.told("RebalanceStarted"))
@@ -249,7 +249,7 @@ func (w *fixture) loseVolume(ordinal int) (lost clusterapi.PeerID) {
 	s := w.cluster.Server(ordinal)
 	s.Stop()
 	s.LoseVolume()
-	verdict := start.Decision{Verdict: start.WaitLostVolume, Peer: lost, Why: "the volume is empty"}
+	verdict := start.StartDecision{Verdict: start.WaitLostVolume, Peer: lost, Why: "the volume is empty"}
 	w.edit(func() {
 		pod, claim := w.pods[ordinal], w.claims[ordinal]
 		pod.Starting, pod.Ready = true, false
@@ -298,7 +298,7 @@ func TestLostVolume(t *testing.T) {
 				w.pods[ordinal], w.claims[ordinal] = pod, claim
 			})
 			w.eventually("the new peer owns its part", func() bool {
-				held := len(w.picture().Replicas(w.id(ordinal)))
+				held := len(w.clusterState().Replicas(w.id(ordinal)))
 				return w.whole("c", 10, 2, 3) && (held == 6 || held == 7) && len(w.cluster.Transfers()) == 0
 			})
 			w.eventually("its claim is marked", func() bool { return w.claim(ordinal).Peer == w.id(ordinal) })
@@ -542,7 +542,7 @@ func TestAThousandBlockedShardsDoNotHoldUpALook(t *testing.T) {
 		go func() { defer close(written); l.outbox.write(ctx) }()
 		for range 10 {
 			began := time.Now()
-			l.tick(ctx)
+			l.reconcile(ctx)
 			assert.Less(t, time.Since(began), options.Interval)
 			time.Sleep(options.Interval)
 		}
@@ -563,15 +563,15 @@ func TestAThousandNotes(t *testing.T) {
 		w := newFixture(t, 3, qdranttest.Options{})
 		l, err := newLoop(w.options())
 		require.NoError(t, err)
-		var o Outlook
+		var o Decision
 		for i := range 1000 {
 			o.Notes = append(o.Notes, Note{Reason: PodWaits, Text: fmt.Sprintf("pod %d waits", i), Warning: true})
 		}
 		for range 5 {
 			l.recordNotes(t.Context(), o)
 		}
-		assert.Equal(t, notesTold+1, strings.Count(w.logged(), "reason="+PodWaits))
-		assert.Contains(t, w.logged(), fmt.Sprintf("and %d more like these", 1000-notesTold))
+		assert.Equal(t, notesReported+1, strings.Count(w.logged(), "reason="+PodWaits))
+		assert.Contains(t, w.logged(), fmt.Sprintf("and %d more like these", 1000-notesReported))
 	})
 }
 
@@ -586,7 +586,7 @@ func TestANoteWhoseTextChanges(t *testing.T) {
 		told := func(looks int) int {
 			for range looks {
 				free++
-				o := Outlook{Notes: []Note{{Reason: DrainBlocked, Subject: "no room on q-0", Warning: true, Text: fmt.Sprintf("q-0 has %d MiB", free)}}}
+				o := Decision{Notes: []Note{{Reason: DrainBlocked, Subject: "no room on q-0", Warning: true, Text: fmt.Sprintf("q-0 has %d MiB", free)}}}
 				l.recordNotes(t.Context(), o)
 				time.Sleep(time.Second)
 			}
@@ -595,7 +595,7 @@ func TestANoteWhoseTextChanges(t *testing.T) {
 		assert.Zero(t, told(2))
 		assert.Equal(t, 1, told(60))
 		assert.Equal(t, 2, told(10*60))
-		l.recordNotes(t.Context(), Outlook{})
+		l.recordNotes(t.Context(), Decision{})
 		assert.Contains(t, w.logged(), `msg="resolved: q-0 has`)
 	})
 }
@@ -623,7 +623,7 @@ func TestWhatIsGoneIsForgotten(t *testing.T) {
 	}
 	l.once.say(t.Context(), "task/done long ago", slog.LevelWarn, "so it is")
 
-	l.tick(t.Context())
+	l.reconcile(t.Context())
 
 	assert.Len(t, l.retries.entries, failures)
 	assert.Len(t, l.once.said, lines)
@@ -631,7 +631,7 @@ func TestWhatIsGoneIsForgotten(t *testing.T) {
 	for _, s := range w.cluster.Servers() {
 		s.Stop()
 	}
-	l.tick(t.Context())
+	l.reconcile(t.Context())
 	assert.Len(t, l.retries.entries, failures+1, "nor is it if nobody answers")
 }
 
@@ -665,33 +665,33 @@ func TestPulse(t *testing.T) {
 		w := newFixture(t, 1, qdranttest.Options{})
 		h := hanging{counted{w}, &atomic.Bool{}}
 		options := w.options()
-		options.Kubernetes, options.Pulse, options.Interval = h, &Pulse{}, 3*time.Second
+		options.Kubernetes, options.Heartbeat, options.Interval = h, &Heartbeat{}, 3*time.Second
 		stop := w.run(options)
 		time.Sleep(time.Hour)
-		require.NoError(t, options.Pulse.Err())
+		require.NoError(t, options.Heartbeat.Err())
 		h.hangs.Store(true)
 		time.Sleep(silentFor - time.Minute)
-		require.NoError(t, options.Pulse.Err(), "a snapshot may take as long")
+		require.NoError(t, options.Heartbeat.Err(), "a snapshot may take as long")
 		time.Sleep(2 * time.Minute)
-		require.ErrorContains(t, options.Pulse.Err(), "the loop has been silent for 1")
+		require.ErrorContains(t, options.Heartbeat.Err(), "the loop has been silent for 1")
 		stop()
-		require.NoError(t, options.Pulse.Err(), "another process may lead now")
+		require.NoError(t, options.Heartbeat.Err(), "another process may lead now")
 	})
 	inBubble(t, "of a process that waits for its Lease", func(t *testing.T) {
-		p := &Pulse{}
+		p := &Heartbeat{}
 		time.Sleep(time.Hour)
 		require.NoError(t, p.Err())
 	})
 	inBubble(t, "goes on while the changes of one look take long", func(t *testing.T) {
 		w := newFixture(t, 1, qdranttest.Options{})
 		options := w.options()
-		options.Pulse = &Pulse{}
+		options.Heartbeat = &Heartbeat{}
 		l, err := newLoop(options)
 		require.NoError(t, err)
 		l.beat()
 		for range 5 { // an abandoned shard takes a snapshot and two recoveries
 			time.Sleep(5 * time.Minute)
-			require.NoError(t, options.Pulse.Err())
+			require.NoError(t, options.Heartbeat.Err())
 			_ = l.allowed(t.Context())
 		}
 	})
@@ -904,8 +904,8 @@ func TestAnAnswerThatTheConsensusDidNotComeToIsNoFailure(t *testing.T) {
 	options.Backoff, options.MaxBackoff = time.Minute, time.Minute
 	l, err := newLoop(options)
 	require.NoError(t, err)
-	l.facts.StatefulSet = w.set
-	p := w.picture()
+	l.snapshot.StatefulSet = w.set
+	p := w.clusterState()
 	l.pods = map[clusterapi.PeerID]string{w.id(0): "q-0", w.id(1): "q-1", w.id(2): "q-2"}
 	m := plan.Move{Kind: plan.RemovePeer, From: w.id(2), Why: plan.WhyForget}
 	assert.True(t, l.start(t.Context(), p, m))

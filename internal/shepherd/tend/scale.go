@@ -9,7 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// ScaleRequest is what a person has asked for with `shepherd scale`: to lower the number of pods once the pods above
+// ScaleRequest is what an operator has asked for with `shepherd scale`: to lower the number of pods once the pods above
 // are drained. It holds as long as nobody else changes the number.
 type ScaleRequest struct{ From, To int }
 
@@ -26,7 +26,7 @@ func (r ScaleRequest) String() string { return fmt.Sprintf("%d to %d", r.From, r
 
 // scaleDown reports whether the pods above the requested number are to be drained now, while they run, and returns the
 // note for it.
-func scaleDown(f Facts, p topology.Picture) (bool, []Note) {
+func scaleDown(f Snapshot, p topology.ClusterState) (bool, []Note) {
 	if f.Scale.To == 0 || f.StatefulSet.Replicas != f.Scale.From {
 		return false, nil
 	}
@@ -46,33 +46,33 @@ func scaleDown(f Facts, p topology.Picture) (bool, []Note) {
 	return true, []Note{{Reason: Scaling, Text: fmt.Sprintf("scaling down from %s: the pods above are drained first, and run until then", f.Scale)}}
 }
 
-// wishFor is how long a wish of the autoscaler holds after it was last seen. The autoscaler tries every 15 seconds, and
+// desiredFor is how long a desired number of the autoscaler holds after it was last seen. The autoscaler tries every 15 seconds, and
 // shows none while it lacks metrics; shards must not move back and forth with each gap.
-const wishFor = 2 * time.Minute
+const desiredFor = 2 * time.Minute
 
-// wish is the last wish of the autoscaler, and when it was seen.
-type wish struct {
+// desiredReplicas is the last desired number of the autoscaler, and when it was seen.
+type desiredReplicas struct {
 	pods int
 	at   time.Time
 }
 
-// last returns the wish that holds now. seen is 0 if there is none at this look.
-func (w *wish) last(seen int, now time.Time) int {
-	if seen != 0 || now.Sub(w.at) >= wishFor {
-		*w = wish{seen, now}
+// last returns the desired number that holds now. seen is 0 if there is none at this observation.
+func (w *desiredReplicas) last(seen int, now time.Time) int {
+	if seen != 0 || now.Sub(w.at) >= desiredFor {
+		*w = desiredReplicas{seen, now}
 	}
 	return w.pods
 }
 
 // drainAhead returns the number of pods to keep if the autoscaler wants fewer and the guard has refused that: the
 // highest pod is drained, then the next one, until the guard lets the autoscaler through.
-func drainAhead(f Facts, p topology.Picture) int {
+func drainAhead(f Snapshot, p topology.ClusterState) int {
 	now := f.StatefulSet.Replicas
 	least, _ := MinReplicas(p)
-	if f.Wish == 0 || max(f.Wish, least) >= now || f.Replacement != nil {
+	if f.DesiredReplicas == 0 || max(f.DesiredReplicas, least) >= now || f.Replacement != nil {
 		return now
 	}
-	for now--; now > max(f.Wish, least); now-- {
+	for now--; now > max(f.DesiredReplicas, least); now-- {
 		if _, empty := emptyAbove(p, now); !empty {
 			break
 		}
@@ -83,7 +83,7 @@ func drainAhead(f Facts, p topology.Picture) int {
 // scaleTasks lowers the number of pods once all pods above it are drained, and removes a request that is done or
 // obsolete. The drained peers are still members: they are removed when their pods are gone, as after any scaling down.
 // A shard that is not whole elsewhere does not matter: no copy of it is on the pods that leave.
-func scaleTasks(f Facts, p topology.Picture) []Task {
+func scaleTasks(f Snapshot, p topology.ClusterState) []Task {
 	switch {
 	case f.Scale.To == 0:
 		return nil
@@ -106,14 +106,14 @@ func guardAllows(state map[string]string, pods int) bool {
 
 // scale carries out a request, if it still stands.
 func (l *loop) scale(ctx context.Context, r ScaleRequest) error {
-	state, err := l.o.Store.State(ctx)
+	state, err := l.options.Store.State(ctx)
 	if err != nil {
 		return err
 	}
 	if ParseScale(state[KeyScale]) != r {
 		return fmt.Errorf("%w: the request to scale has changed", errHalt)
 	}
-	if err := l.o.Kubernetes.Scale(ctx, r.From, r.To); err != nil {
+	if err := l.options.Kubernetes.Scale(ctx, r.From, r.To); err != nil {
 		return err
 	}
 	// Removed at once: a GitOps tool may set the number of before again, and must not be overruled again and again. If
@@ -124,7 +124,7 @@ func (l *loop) scale(ctx context.Context, r ScaleRequest) error {
 
 // forgetScale removes a request, unless there is another one by now.
 func (l *loop) forgetScale(ctx context.Context, r ScaleRequest) error {
-	return l.o.Store.UpdateState(ctx, func(data map[string]string) {
+	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
 		if ParseScale(data[KeyScale]) == r {
 			delete(data, KeyScale)
 		}

@@ -30,7 +30,7 @@ func TestScaleTasks(t *testing.T) {
 	t.Parallel()
 	texts := func(s *scene) []string {
 		var list []string
-		for _, task := range scaleTasks(s.f, s.picture()) {
+		for _, task := range scaleTasks(s.f, s.State()) {
 			list = append(list, task.Text)
 		}
 		return list
@@ -42,14 +42,14 @@ func TestScaleTasks(t *testing.T) {
 	}{
 		{name: "no request", change: func(s *scene) { s.f.Scale = ScaleRequest{} }},
 		{name: "drained", change: func(*scene) {}, want: []string{"scaling down from 3 to 2: the pods above are drained"}},
-		{name: "shards are left", change: func(s *scene) { s.replicas["c"] = replicasOn(101, 103) }},
+		{name: "shards are left", change: func(s *scene) { s.Replicas["c"] = replicasOn(101, 103) }},
 		{name: "the only copy of a shard is dead, on a pod that stays", change: func(s *scene) {
-			s.replicas["c"] = replicasOn(101)
-			s.replicas["c"][0].State = clusterapi.Dead
+			s.Replicas["c"] = replicasOn(101)
+			s.Replicas["c"][0].State = clusterapi.Dead
 		}, want: []string{"scaling down from 3 to 2: the pods above are drained"}},
 		{name: "the guard does not know yet", change: func(s *scene) { s.f.State[KeyDrainable] = "3" }},
-		{name: "the others would have no quorum", change: func(s *scene) { s.replicas["c"] = replicasOn(101); s.silence(1) }},
-		{name: "too few for a collection", change: func(s *scene) { s.f.Scale.To, s.factor = 1, 2 }},
+		{name: "the others would have no quorum", change: func(s *scene) { s.Replicas["c"] = replicasOn(101); s.Silence(1) }},
+		{name: "too few for a collection", change: func(s *scene) { s.f.Scale.To, s.Factor = 1, 2 }},
 		{name: "done", change: func(s *scene) { s.f.Scale = ScaleRequest{4, 3} }, want: []string{"scaled down from 4 to 3: removing the request"}},
 		{name: "somebody else has scaled", change: func(s *scene) { s.f.Scale = ScaleRequest{5, 2} },
 			want: []string{"not scaling down from 5 to 2, because somebody has set the number of pods to 3: removing the request"}},
@@ -57,7 +57,7 @@ func TestScaleTasks(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(3)
-			s.factor, s.replicas = 1, map[string][]clusterapi.Replica{"c": replicasOn(101, 102)}
+			s.Factor, s.Replicas = 1, map[string][]clusterapi.Replica{"c": replicasOn(101, 102)}
 			s.f.Scale, s.f.State = ScaleRequest{3, 2}, map[string]string{KeyDrainable: "2"}
 			test.change(s)
 			assert.Equal(t, test.want, texts(s))
@@ -128,23 +128,23 @@ func TestDrainAhead(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(5)
-			s.factor, s.f.Wish = test.factor, test.wish
-			s.hold("c", test.holders...)
-			assert.Equal(t, test.want, drainAhead(s.f, s.picture()))
+			s.Factor, s.f.DesiredReplicas = test.factor, test.wish
+			s.Hold("c", test.holders...)
+			assert.Equal(t, test.want, drainAhead(s.f, s.State()))
 		})
 	}
 }
 
 func TestAWishHoldsForAWhile(t *testing.T) {
 	t.Parallel()
-	var w wish
+	var w desiredReplicas
 	assert.Zero(t, w.last(0, now))
 	assert.Equal(t, 3, w.last(3, now))
-	assert.Equal(t, 3, w.last(0, now.Add(wishFor-1)), "the autoscaler lacks metrics")
-	assert.Equal(t, 4, w.last(4, now.Add(wishFor-1)))
-	assert.Equal(t, 4, w.last(0, now.Add(2*wishFor-2)))
-	assert.Zero(t, w.last(0, now.Add(2*wishFor-1)))
-	assert.Equal(t, 2, w.last(2, now.Add(2*wishFor)), "a new wish holds at once")
+	assert.Equal(t, 3, w.last(0, now.Add(desiredFor-1)), "the autoscaler lacks metrics")
+	assert.Equal(t, 4, w.last(4, now.Add(desiredFor-1)))
+	assert.Equal(t, 4, w.last(0, now.Add(2*desiredFor-2)))
+	assert.Zero(t, w.last(0, now.Add(2*desiredFor-1)))
+	assert.Equal(t, 2, w.last(2, now.Add(2*desiredFor)), "a new wish holds at once")
 }
 
 var replicasAll = []clusterapi.PeerID{101, 102, 103, 104, 105}

@@ -162,7 +162,7 @@ func TestMain(m *testing.M) {
 // observing returns a look of a sidecar, which plans nothing.
 func observing(base string, peers int) func() {
 	o := &topology.Observer{Timeout: 10 * time.Minute}
-	targets := Targets(Facts{StatefulSet: kube.StatefulSet{Replicas: peers}}, podOf, func(pod string) Peer { return serverOf(base, pod) })
+	targets := Targets(Snapshot{StatefulSet: kube.StatefulSet{Replicas: peers}}, podOf, func(pod string) Peer { return serverOf(base, pod) })
 	return func() {
 		p, _ := o.Observe(context.Background(), targets)
 		if whole, why := p.Whole(); !whole || len(p.Collections) == 0 {
@@ -184,7 +184,7 @@ func draining(base string, peers int) func() {
 	}
 	looks := 0
 	return func() {
-		l.tick(context.Background())
+		l.reconcile(context.Background())
 		if looks++; looks > DefaultConfirm && len(l.drains) == 0 {
 			panic("no drain has begun")
 		}
@@ -210,7 +210,7 @@ func (s still) Pods(context.Context) ([]kube.Pod, error) {
 	return pods, nil
 }
 
-func (still) Wish(context.Context) (int, error) { return 0, nil }
+func (still) DesiredReplicas(context.Context) (int, error) { return 0, nil }
 
 func (still) Volumes(context.Context) ([]kube.Volume, error) { return nil, nil }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// survivor returns the claim whose peer was made the only voter, because a person gave up a majority of the peers.
-func (f Facts) survivor() (kube.Claim, bool) {
+// survivor returns the claim whose peer was made the only voter, because an operator gave up a majority of the peers.
+func (f Snapshot) survivor() (kube.Claim, bool) {
 	i := slices.IndexFunc(f.Claims, func(c kube.Claim) bool { return c.Survived && c.Survivor.Peer == c.Peer })
 	if i < 0 {
 		return kube.Claim{}, false
@@ -18,8 +18,8 @@ func (f Facts) survivor() (kube.Claim, bool) {
 	return f.Claims[i], true
 }
 
-// WithoutLostVoters returns the picture without the votes of the peers that were given up for a survivor.
-func (f Facts) WithoutLostVoters(p topology.Picture) topology.Picture {
+// WithoutLostVoters returns the cluster state without the votes of the peers that were given up for a survivor.
+func (f Snapshot) WithoutLostVoters(p topology.ClusterState) topology.ClusterState {
 	claim, found := f.survivor()
 	if !found {
 		return p
@@ -28,7 +28,7 @@ func (f Facts) WithoutLostVoters(p topology.Picture) topology.Picture {
 }
 
 // givenUpPeers returns the peers that were given up for a survivor, and may be replaced.
-func (f Facts) givenUpPeers() map[clusterapi.PeerID]bool {
+func (f Snapshot) givenUpPeers() map[clusterapi.PeerID]bool {
 	given := map[clusterapi.PeerID]bool{}
 	claim, _ := f.survivor()
 	for _, id := range claim.Survivor.LostPeers() {
@@ -37,8 +37,8 @@ func (f Facts) givenUpPeers() map[clusterapi.PeerID]bool {
 	return given
 }
 
-// majorityLost says what a person can do if so many peers lost their volumes that the others are not a majority.
-func majorityLost(f Facts, p topology.Picture) []Note {
+// majorityLost says what an operator can do if so many peers lost their volumes that the others are not a majority.
+func majorityLost(f Snapshot, p topology.ClusterState) []Note {
 	joined, lost := 0, 0
 	for _, m := range p.Members {
 		if p.Joined(m.ID) && !m.Former {
@@ -57,7 +57,7 @@ func majorityLost(f Facts, p topology.Picture) []Note {
 
 // settledSurvivor removes a decision from its claim once the cluster has none of the lost peers any more. One that was
 // not carried out is obsolete when a lost peer takes part again: a later outage must not carry it out.
-func settledSurvivor(f Facts, p topology.Picture) []Task {
+func settledSurvivor(f Snapshot, p topology.ClusterState) []Task {
 	var list []Task
 	for _, claim := range f.Claims {
 		lost, why := claim.Survivor.LostPeers(), ""

@@ -15,15 +15,15 @@ import (
 // survivorScene has three peers, of which 101 is left: its start has made it the only voter.
 func survivorScene() *scene {
 	s := wellScene(3)
-	s.hold("c", 101, 102, 103)
-	s.factor = 3
-	s.silence(1)
-	s.silence(2)
+	s.Hold("c", 101, 102, 103)
+	s.Factor = 3
+	s.Silence(1)
+	s.Silence(2)
 	s.f.Claims[0].Survivor, s.f.Claims[0].Survived = kube.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}, true
 	return s
 }
 
-func (s *scene) seen() topology.Picture { return s.f.WithoutLostVoters(s.picture()) }
+func (s *scene) seen() topology.ClusterState { return s.f.WithoutLostVoters(s.State()) }
 
 func TestASurvivorGoesOnAlone(t *testing.T) {
 	t.Parallel()
@@ -62,13 +62,13 @@ func TestASurvivorOfAnotherDay(t *testing.T) {
 func TestAShardThatIsLostWithTheMajority(t *testing.T) {
 	t.Parallel()
 	s := survivorScene()
-	s.hold("gone", 102, 103)
+	s.Hold("gone", 102, 103)
 	o := Next(s.f, s.seen(), Settings{Strategy: plan.Count})
 	for _, m := range o.Plan.Moves {
 		assert.NotEqual(t, "gone", m.Shard.Collection)
 	}
 	s = survivorScene()
-	s.hold("gone", 102, 103)
+	s.Hold("gone", 102, 103)
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "gone"}: true}
 	o = Next(s.f, s.seen(), Settings{Strategy: plan.Count})
 	abandoned := 0
@@ -86,9 +86,9 @@ func TestAShardThatIsLostWithTheMajority(t *testing.T) {
 func TestDropsThatWaitHoldNothingUp(t *testing.T) {
 	t.Parallel()
 	s := survivorScene()
-	s.forget(102)
-	s.forget(103)
-	s.hold("gone", 102, 103)
+	s.Remove(102)
+	s.Remove(103)
+	s.Hold("gone", 102, 103)
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "gone"}: true}
 	p := s.seen()
 	moves := Next(s.f, p, Settings{Strategy: plan.Count}).Plan.Now()
@@ -101,9 +101,9 @@ func TestDropsThatWaitHoldNothingUp(t *testing.T) {
 func TestTheDecisionIsForgotten(t *testing.T) {
 	t.Parallel()
 	s := survivorScene()
-	s.forget(102)
-	s.forget(103)
-	s.hold("c", 101)
+	s.Remove(102)
+	s.Remove(103)
+	s.Hold("c", 101)
 	tasks := settledSurvivor(s.f, s.seen())
 	assert.Len(t, tasks, 1)
 	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, tasks[0].Annotate)
@@ -116,11 +116,11 @@ func TestADecisionThatIsObsolete(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
 	s.f.Claims[0].Survivor = kube.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}
-	s.silence(2)
+	s.Silence(2)
 	list := tasks(s.f, s.seen(), Settings{})
 	assert.Len(t, list, 1)
 	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, list[0].Annotate)
-	s.silence(1)
+	s.Silence(1)
 	assert.Empty(t, tasks(s.f, s.seen(), Settings{}))
 }
 
@@ -140,7 +140,7 @@ func TestALostMajorityIsSaid(t *testing.T) {
 	assert.False(t, said(s), "one of three")
 	s = wellScene(3)
 	s.loseVolume(1)
-	s.silence(2)
+	s.Silence(2)
 	assert.False(t, said(s), "a peer that does not answer may come back")
 	s = wellScene(3)
 	s.loseVolume(1)

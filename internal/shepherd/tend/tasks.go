@@ -48,8 +48,8 @@ func (c Task) marks() bool {
 	return peer
 }
 
-// tasks returns the tasks that the picture requires. It deletes at most one pod at a time.
-func tasks(f Facts, p topology.Picture, s Settings) []Task {
+// tasks returns the tasks that the cluster state requires. It deletes at most one pod at a time.
+func tasks(f Snapshot, p topology.ClusterState, s Settings) []Task {
 	if ok, _ := p.Quorum(); !ok {
 		return nil
 	}
@@ -70,12 +70,12 @@ func tasks(f Facts, p topology.Picture, s Settings) []Task {
 // A claim without a mark belongs to a peer that ran before shepherd was used. While some claims are marked, a state
 // on an unmarked claim counts as an old volume, and its pod waits. So all first marks are set together, when every
 // pod runs and none is starting.
-func marks(f Facts, p topology.Picture) []Task {
+func marks(f Snapshot, p topology.ClusterState) []Task {
 	var list []Task
 	together := allThere(f, p)
 	for _, m := range p.Members {
 		claim, found := f.claim(m.Ordinal)
-		pod, running := f.pod(m.Ordinal)
+		pod, running := f.Pod(m.Ordinal)
 		if !found || !running || pod.Starting || !p.Live(m.ID) || claim.Peer == m.ID || moreThanOne(p, m) {
 			continue
 		}
@@ -96,7 +96,7 @@ func marks(f Facts, p topology.Picture) []Task {
 }
 
 // allThere reports whether all members are live, and each wanted pod runs one of them on its own claim.
-func allThere(f Facts, p topology.Picture) bool {
+func allThere(f Snapshot, p topology.ClusterState) bool {
 	there := 0
 	for _, m := range p.Members {
 		if !p.Joined(m.ID) {
@@ -108,7 +108,7 @@ func allThere(f Facts, p topology.Picture) bool {
 		if m.Ordinal < 0 || m.Ordinal >= f.StatefulSet.Replicas {
 			continue
 		}
-		pod, running := f.pod(m.Ordinal)
+		pod, running := f.Pod(m.Ordinal)
 		if _, found := f.claim(m.Ordinal); !found || !running || pod.Starting || pod.Deleting || moreThanOne(p, m) {
 			return false
 		}
@@ -118,7 +118,7 @@ func allThere(f Facts, p topology.Picture) bool {
 }
 
 // moreThanOne reports whether two members answer from one pod, which can happen for a moment when a pod is replaced.
-func moreThanOne(p topology.Picture, m topology.Member) bool {
+func moreThanOne(p topology.ClusterState, m topology.Member) bool {
 	answering := 0
 	for _, other := range p.ByPod(m.Pod) {
 		if other.Answers {
@@ -132,13 +132,13 @@ func moreThanOne(p topology.Picture, m topology.Member) bool {
 // that the volume has no data that is needed. The cluster removes a peer only if it has no replicas, but that says
 // nothing about the copies that remain: a removal may be forced, and the other copy of a shard may be dead. So no
 // claim is marked until every shard is whole without its peer.
-func drained(f Facts, p topology.Picture) []Task {
+func drained(f Snapshot, p topology.ClusterState) []Task {
 	var list []Task
 	for _, claim := range f.Claims {
 		if claim.Ordinal < f.StatefulSet.Replicas || claim.Peer <= kube.Founding || claim.Drained == claim.Peer {
 			continue
 		}
-		if knownByOthers(p, claim.Peer) || len(p.Replicas(claim.Peer)) > 0 || !wholeWithout(p, claim.Peer) {
+		if KnownByOthers(p, claim.Peer) || len(p.Replicas(claim.Peer)) > 0 || !wholeWithout(p, claim.Peer) {
 			continue
 		}
 		list = append(list, Task{
@@ -152,7 +152,7 @@ func drained(f Facts, p topology.Picture) []Task {
 // wholeWithout reports whether the data of a peer is not needed: every shard is Active, in every view, on another peer
 // that is live and that has reported its shards. That holds for shards that were given up too: this peer may have the
 // last copy of one. If no peer has reported its shards, it is unknown which there are.
-func wholeWithout(p topology.Picture, id clusterapi.PeerID) bool {
+func wholeWithout(p topology.ClusterState, id clusterapi.PeerID) bool {
 	if !slices.ContainsFunc(p.Members, func(m topology.Member) bool { return p.Live(m.ID) && m.Reported }) {
 		return false
 	}
@@ -167,25 +167,25 @@ func wholeWithout(p topology.Picture, id clusterapi.PeerID) bool {
 }
 
 // wholeElsewhere reports whether the shard is Active, in every view, on a live peer other than id.
-func wholeElsewhere(p topology.Picture, s topology.Shard, id clusterapi.PeerID) bool {
+func wholeElsewhere(p topology.ClusterState, s topology.Shard, id clusterapi.PeerID) bool {
 	return slices.ContainsFunc(s.Replicas, func(r topology.Replica) bool {
 		m, known := p.Member(r.Peer)
 		return r.Peer != id && r.State == clusterapi.Active && known && p.Live(r.Peer) && m.Reported
 	})
 }
 
-func knownByOthers(p topology.Picture, id clusterapi.PeerID) bool {
+func KnownByOthers(p topology.ClusterState, id clusterapi.PeerID) bool {
 	return slices.ContainsFunc(p.Members, func(m topology.Member) bool { return m.ID != id && p.Live(m.ID) && m.Lists(id) })
 }
 
-func knownByAny(p topology.Picture, id clusterapi.PeerID) bool {
+func knownByAny(p topology.ClusterState, id clusterapi.PeerID) bool {
 	_, known := p.Member(id)
 	return known
 }
 
 // staleStarts returns tasks for pods whose start decided on facts that have changed. Init containers do not run again
 // when the server restarts, so only a new pod decides again.
-func staleStarts(f Facts, p topology.Picture) []Task {
+func staleStarts(f Snapshot, p topology.ClusterState) []Task {
 	var list []Task
 	for _, pod := range f.Pods {
 		if pod.Deleting || pod.Starting || pod.Ordinal < 0 || pod.Ordinal >= f.StatefulSet.Replicas {
@@ -202,7 +202,7 @@ func staleStarts(f Facts, p topology.Picture) []Task {
 	return list
 }
 
-func stale(f Facts, p topology.Picture, pod kube.Pod) string {
+func stale(f Snapshot, p topology.ClusterState, pod kube.Pod) string {
 	if pod.Crashing && pod.Restarts >= crashRestarts && p.At.Sub(pod.Created) >= crashAge {
 		return fmt.Sprintf("its server has ended %d times", pod.Restarts)
 	}
@@ -211,7 +211,7 @@ func stale(f Facts, p topology.Picture, pod kube.Pod) string {
 		// Without the mark the start could not tell the removed peer's volume from another peer's, and would only
 		// wait. It does not matter whether the peer's consensus still runs: a peer that missed its removal never
 		// learns of it, lists all peers, and keeps disturbing the leader by standing for election.
-		if m.Answers && !p.Joined(m.ID) && !knownByOthers(p, m.ID) && found && claim.Peer == m.ID {
+		if m.Answers && !p.Joined(m.ID) && !KnownByOthers(p, m.ID) && found && claim.Peer == m.ID {
 			return fmt.Sprintf("peer %d was removed from the cluster", m.ID)
 		}
 	}
@@ -220,7 +220,7 @@ func stale(f Facts, p topology.Picture, pod kube.Pod) string {
 
 // settledLosses removes shards from the list of accepted losses once they are whole or gone, so that an old
 // acceptance does not give up the same shard again.
-func settledLosses(f Facts, p topology.Picture) []Task {
+func settledLosses(f Snapshot, p topology.ClusterState) []Task {
 	done := map[plan.ShardName]bool{}
 	for name := range f.GivenUp {
 		if shard, known := p.Shard(name.Collection, name.Shard); !known || p.WholeWithout(shard) {
@@ -230,5 +230,5 @@ func settledLosses(f Facts, p topology.Picture) []Task {
 	if len(done) == 0 {
 		return nil
 	}
-	return []Task{{Forget: done, Text: fmt.Sprintf("removing shards from the accepted losses, because they are whole or gone: %v", shardNames(done))}}
+	return []Task{{Forget: done, Text: fmt.Sprintf("removing shards from the accepted losses, because they are whole or gone: %v", ShardNames(done))}}
 }

@@ -43,7 +43,7 @@ var elapsed = regexp.MustCompile(`\d+\.\d+s`)
 
 // progressOf returns the progress of a transfer; before is the last one. What no peer reports at this moment is as it
 // was before, because a peer that is slow to answer has not changed anything.
-func progressOf(p topology.Picture, key transferKey, before progress) progress {
+func progressOf(p topology.ClusterState, key transferKey, before progress) progress {
 	now := before
 	shard, _ := p.Shard(key.collection, key.shard)
 	for _, t := range shard.Transfers {
@@ -60,7 +60,7 @@ func progressOf(p topology.Picture, key transferKey, before progress) progress {
 	return now
 }
 
-// seen returns what is known after another look.
+// seen returns what is known after another observation.
 func (w watched) seen(at time.Time, now progress, bothThere bool) watched {
 	if w.since.IsZero() || now != w.progress {
 		w.progress, w.since = now, at
@@ -100,7 +100,7 @@ func (l *loop) quiet(at time.Time) map[transferKey]bool {
 }
 
 // quietNotes reports the quiet transfers from peers that leave: their drains wait for them.
-func (l *loop) quietNotes(p topology.Picture, leaving map[clusterapi.PeerID]bool) []Note {
+func (l *loop) quietNotes(p topology.ClusterState, leaving map[clusterapi.PeerID]bool) []Note {
 	var notes []Note
 	for _, key := range slices.SortedFunc(maps.Keys(l.quiet(p.At)), transferKey.compare) {
 		if leaving[key.from] {
@@ -112,8 +112,8 @@ func (l *loop) quietNotes(p topology.Picture, leaving map[clusterapi.PeerID]bool
 	return notes
 }
 
-// watchTransfers looks at all transfers. It is called at every look, also at looks that allow no change.
-func (l *loop) watchTransfers(p topology.Picture) {
+// watchTransfers looks at all transfers. It is called at every observation, also at observations that allow no change.
+func (l *loop) watchTransfers(p topology.ClusterState) {
 	l.seen = ages(p, l.seen)
 	transfers := map[transferKey]watched{}
 	for key := range l.seen {
@@ -125,20 +125,20 @@ func (l *loop) watchTransfers(p topology.Picture) {
 
 // isThere reports whether a member takes part in the consensus, or may: one that refuses the API key runs. It does not
 // matter whether it also reports its shards: while a snapshot is restored, that answer waits.
-func isThere(p topology.Picture, id clusterapi.PeerID) bool {
+func isThere(p topology.ClusterState, id clusterapi.PeerID) bool {
 	member, _ := p.Member(id)
 	return p.Live(id) || p.Joined(id) && slices.ContainsFunc(p.Silent, func(s topology.Silent) bool { return s.Pod == member.Pod && s.Cause == topology.RefusedKey })
 }
 
 // patience returns how long a transfer may have a peer that does not answer, because a slow server still sends. It is
 // 0 for a peer without a pod, which has no server.
-func (l *loop) patience(p topology.Picture, key transferKey) time.Duration {
+func (l *loop) patience(p topology.ClusterState, key transferKey) time.Duration {
 	for _, id := range []clusterapi.PeerID{key.from, key.to} {
-		if m, known := p.Member(id); known && withoutPod(l.facts, p, m) {
+		if m, known := p.Member(id); known && WithoutPod(l.snapshot, p, m) {
 			return 0
 		}
 	}
-	return l.o.Stuck
+	return l.options.Stuck
 }
 
 func (k transferKey) name() plan.ShardName {

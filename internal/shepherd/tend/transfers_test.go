@@ -57,7 +57,7 @@ func TestStuckTransfers(t *testing.T) {
 			var w watched
 			first := never
 			for minute, look := range c.looks {
-				p := wellScene(3).picture()
+				p := wellScene(3).State()
 				p.At = now.Add(time.Duration(minute) * time.Minute)
 				shard := &p.Collections[0].Shards[0]
 				shard.Transfers = []clusterapi.Transfer{{From: 101, To: 103, Comment: look.comment}}
@@ -76,10 +76,10 @@ func TestStuckTransfers(t *testing.T) {
 func TestAPeerThatRefusesTheKeyIsThere(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	s.views[2] = topology.View{Pod: s.views[2].Pod, Ordinal: 2, Err: &clusterapi.Error{Status: http.StatusUnauthorized}}
-	assert.True(t, isThere(s.picture(), 103))
-	s.views[2].Err = syscall.ECONNREFUSED
-	assert.False(t, isThere(s.picture(), 103))
+	s.Views[2] = topology.View{Pod: s.Views[2].Pod, Ordinal: 2, Err: &clusterapi.Error{Status: http.StatusUnauthorized}}
+	assert.True(t, isThere(s.State(), 103))
+	s.Views[2].Err = syscall.ECONNREFUSED
+	assert.False(t, isThere(s.State(), 103))
 }
 
 // waits is a server whose report of its shards waits until the caller gives up.

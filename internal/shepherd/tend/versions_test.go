@@ -35,7 +35,7 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		kube.AnnotationForcedStop:    "qdrant-shepherd.io/forced-stop",
 		kube.AnnotationCertificates:  "qdrant-shepherd.io/certificates",
 		kube.AnnotationGrowthRefused: "qdrant-shepherd.io/growth-refused",
-		KeyMade:                      "made",
+		KeyPendingReplacements:       "made",
 		KeyReplace:                   "replace",
 		KeyUnattended:                "unattended",
 		Replacement{"q-1", 1, 12, []string{"a"}, true}.String():                                       `{"pod":"q-1","ordinal":1,"peer":12,"claims":["a"],"unattended":true}`,
@@ -50,16 +50,16 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		KeyAcceptOverwrite:           "acceptOverwrite",
 		KeyScale:                     "scale",
 		ScaleRequest{5, 3}.String():  "5 to 3",
-		kube.ForcedStop{Reason: "a", At: time.Unix(7, 0)}.String():                                       "a 7",
-		kube.HeldStop{Pod: "u", Reason: "a", Why: "b"}.String():                                          `{"pod":"u","reason":"a","why":"b","at":"0001-01-01T00:00:00Z","until":"0001-01-01T00:00:00Z"}`,
-		plan.ShardName{Collection: "a/b", Shard: 3}.String():                                             "a/b/3",
-		start.Decision{Verdict: start.WaitLostVolume, Peer: 12, Why: "the volume is empty"}.Annotation(): "wait-lost-volume peer=12: the volume is empty",
-		start.Decision{Verdict: start.Found, Why: "no claim is marked"}.Annotation():                     "found: no claim is marked",
+		kube.ForcedStop{Reason: "a", At: time.Unix(7, 0)}.String():                                            "a 7",
+		kube.HeldStop{Pod: "u", Reason: "a", Why: "b"}.String():                                               `{"pod":"u","reason":"a","why":"b","at":"0001-01-01T00:00:00Z","until":"0001-01-01T00:00:00Z"}`,
+		plan.ShardName{Collection: "a/b", Shard: 3}.String():                                                  "a/b/3",
+		start.StartDecision{Verdict: start.WaitLostVolume, Peer: 12, Why: "the volume is empty"}.Annotation(): "wait-lost-volume peer=12: the volume is empty",
+		start.StartDecision{Verdict: start.Found, Why: "no claim is marked"}.Annotation():                     "found: no claim is marked",
 	} {
 		assert.Equal(t, want, name)
 	}
 	data := map[string]string{"another": "version's"}
-	Guard{2, true, "so it is", 3, "a b"}.write(data)
+	Guard{2, true, "so it is", 3, "a b"}.Write(data)
 	assert.Equal(t, map[string]string{"another": "version's", "minReplicas": "2", "whole": "true", "reason": "so it is", "drainable": "3", "deletable": "a b"}, data)
 	assert.Equal(t, "qdrant-storage-q-3", kube.Names{StatefulSet: "q"}.Claim(3))
 }
@@ -71,10 +71,10 @@ func TestAVerdictOfAnotherVersion(t *testing.T) {
 		s := wellScene(3)
 		s.loseVolume(1)
 		s.f.Claims[1].Verdict = verdict
-		w, tasks, _ := Goals(s.f, s.picture(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
+		w, tasks, _ := Goals(s.f, s.State(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
 		assert.Empty(t, w.Lost, verdict)
 		assert.Empty(t, tasks, verdict)
-		o := Next(s.f, s.picture(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
+		o := Next(s.f, s.State(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
 		for _, m := range o.Plan.Moves {
 			assert.NotEqual(t, clusterapi.PeerID(102), m.From, verdict)
 		}

@@ -8,16 +8,16 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// volumes knows how much has arrived on the volume of each peer since its pod last wrote the free space. A pod measures
+// spaceHistory knows how much has arrived on the volume of each peer since its pod last wrote the free space. A pod measures
 // once a minute, and in a minute many shards can arrive.
-type volumes map[clusterapi.PeerID]measured
+type spaceHistory map[clusterapi.PeerID]measured
 
 // measured is the free space that the claim names, and the size of the peer's replicas when it first did.
 type measured struct{ free, held int64 }
 
-// arrived returns the bytes that have arrived on each peer since then. It is called at every look. A process that has
+// arrived returns the bytes that have arrived on each peer since then. It is called at every observation. A process that has
 // just started knows of none: until the next measurement, only the reserve protects the volume.
-func (v volumes) arrived(f Facts, p topology.Picture) map[clusterapi.PeerID]int64 {
+func (v spaceHistory) arrived(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]int64 {
 	held := map[clusterapi.PeerID]int64{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -43,7 +43,7 @@ func (v volumes) arrived(f Facts, p topology.Picture) map[clusterapi.PeerID]int6
 
 // room returns the free space on the volumes of the peers, as their pods have measured it, without what has arrived
 // since, and without what a quota keeps free.
-func room(f Facts, p topology.Picture) map[clusterapi.PeerID]plan.Room {
+func room(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]plan.Room {
 	room := map[clusterapi.PeerID]plan.Room{}
 	for _, m := range p.Members {
 		if claim, found := f.claim(m.Ordinal); found && claim.Size > 0 && claim.Peer == m.ID {

@@ -16,7 +16,7 @@ import (
 //
 // A view of shards counts only if most peers list the answering peer as a member: a peer that was removed, or that
 // has founded another cluster, keeps answering with outdated facts. Such an answer is a doubt.
-func Draw(at time.Time, views []View) Picture {
+func Draw(at time.Time, views []View) ClusterState {
 	reports := newMerger(views)
 	for _, v := range views {
 		reports.add(v)
@@ -27,8 +27,8 @@ func Draw(at time.Time, views []View) Picture {
 }
 
 // draw merges the views and the reports; the replicas lack what only their peers know.
-func draw(at time.Time, views []View, reports *merger) Picture {
-	picture := Picture{At: at}
+func draw(at time.Time, views []View, reports *merger) ClusterState {
+	picture := ClusterState{At: at}
 	for _, v := range inOrder(views) {
 		if why := v.silence(); why != "" {
 			picture.Silent = append(picture.Silent, Silent{Pod: v.Pod, Ordinal: v.Ordinal, Cause: v.cause(), Err: why})
@@ -68,7 +68,7 @@ func draw(at time.Time, views []View, reports *merger) Picture {
 
 // settle adds what each peer reports about its own replicas. A replica on a peer that answers, but has not reported
 // for a while, is Unknown, because it may be a dummy.
-func (p *Picture) settle(reports map[clusterapi.PeerID]report) {
+func (p *ClusterState) settle(reports map[clusterapi.PeerID]report) {
 	places := map[string]int{}
 	for i, c := range p.Collections {
 		places[c.Name] = i
@@ -243,7 +243,7 @@ func podOf(uri, statefulSet string) (pod string, ordinal int) {
 }
 
 // disputes returns the disagreements of the members about membership and leadership.
-func (p Picture) disputes() []string {
+func (p ClusterState) disputes() []string {
 	var doubts []string
 	type reign struct {
 		leader clusterapi.PeerID

@@ -22,7 +22,7 @@ func (m Member) Lists(id clusterapi.PeerID) bool {
 }
 
 // Name returns the name of a peer for messages: its id, and its pod if that is known.
-func (p Picture) Name(id clusterapi.PeerID) string {
+func (p ClusterState) Name(id clusterapi.PeerID) string {
 	if member, known := p.Member(id); known {
 		return member.String()
 	}
@@ -30,7 +30,7 @@ func (p Picture) Name(id clusterapi.PeerID) string {
 }
 
 // Member returns a peer by its id.
-func (p Picture) Member(id clusterapi.PeerID) (Member, bool) {
+func (p ClusterState) Member(id clusterapi.PeerID) (Member, bool) {
 	i, found := p.index(id)
 	if !found {
 		return Member{}, false
@@ -39,12 +39,12 @@ func (p Picture) Member(id clusterapi.PeerID) (Member, bool) {
 }
 
 // index returns the position of a peer in Members, or where it would be.
-func (p Picture) index(id clusterapi.PeerID) (int, bool) {
+func (p ClusterState) index(id clusterapi.PeerID) (int, bool) {
 	return slices.BinarySearchFunc(p.Members, id, func(m Member, id clusterapi.PeerID) int { return cmp.Compare(m.ID, id) })
 }
 
 // ByPod returns the peers of a pod: none, one, or, after it lost its volume, the lost peer and the new one.
-func (p Picture) ByPod(pod string) []Member {
+func (p ClusterState) ByPod(pod string) []Member {
 	var members []Member
 	for _, m := range p.Members {
 		if m.Pod == pod {
@@ -55,20 +55,20 @@ func (p Picture) ByPod(pod string) []Member {
 }
 
 // Joined reports whether a majority of the answering peers list the peer, including itself if it answers.
-func (p Picture) Joined(id clusterapi.PeerID) bool {
+func (p ClusterState) Joined(id clusterapi.PeerID) bool {
 	member, known := p.Member(id)
 	return known && 2*member.KnownBy > p.answering()
 }
 
 // Live reports whether the peer answers, has joined and takes part in the consensus. A source, a target, and the peer
 // with the last good copy must be live.
-func (p Picture) Live(id clusterapi.PeerID) bool {
+func (p ClusterState) Live(id clusterapi.PeerID) bool {
 	member, known := p.Member(id)
 	return known && member.Answers && member.Working && p.Joined(id)
 }
 
 // Size counts the members that have joined.
-func (p Picture) Size() int {
+func (p ClusterState) Size() int {
 	count := 0
 	for _, m := range p.Members {
 		if p.Joined(m.ID) {
@@ -80,7 +80,7 @@ func (p Picture) Size() int {
 
 // Voters counts the voters other than the excepted peers, and those of them that answer and take part in the consensus.
 // A member that does not answer counts as a voter.
-func (p Picture) Voters(except ...clusterapi.PeerID) (working, voters int) {
+func (p ClusterState) Voters(except ...clusterapi.PeerID) (working, voters int) {
 	for _, m := range p.Members {
 		if slices.Contains(except, m.ID) || !p.Joined(m.ID) || m.Former || m.Answers && !m.Raft.IsVoter {
 			continue
@@ -95,7 +95,7 @@ func (p Picture) Voters(except ...clusterapi.PeerID) (working, voters int) {
 
 // answering counts the members whose lists count. A removed peer keeps answering, with its old list or with itself
 // alone, but its consensus has stopped. While leaving pods are held, there may be more removed peers than members.
-func (p Picture) answering() int {
+func (p ClusterState) answering() int {
 	count := 0
 	for _, m := range p.Members {
 		if m.Answers && (m.Working || m.Restarting) {
@@ -108,7 +108,7 @@ func (p Picture) answering() int {
 // Quorum reports whether the cluster has a quorum, and why not: a majority of its voters must answer, take part in
 // the consensus, and name the same leader and term. A member that does not answer counts as a voter. The answer of
 // one peer is not enough, because an isolated old leader keeps naming itself.
-func (p Picture) Quorum() (ok bool, why string) {
+func (p ClusterState) Quorum() (ok bool, why string) {
 	type reign struct {
 		leader clusterapi.PeerID
 		term   uint64
@@ -150,7 +150,7 @@ func (p Picture) Quorum() (ok bool, why string) {
 // WithoutVoters returns the picture after a survivor was made the only voter (qdrant --reinit). Up to 1.18.3 the server
 // goes on listing the lost peers, which vote no more. Later servers list only their replicas, so these peers are added.
 // A peer that answers is not lost.
-func (p Picture) WithoutVoters(lost []clusterapi.PeerID) Picture {
+func (p ClusterState) WithoutVoters(lost []clusterapi.PeerID) ClusterState {
 	p.Members = slices.Clone(p.Members)
 	for _, id := range lost {
 		i, listed := p.index(id)
@@ -166,7 +166,7 @@ func (p Picture) WithoutVoters(lost []clusterapi.PeerID) Picture {
 
 // Unsupported returns a sentence if an answering peer runs a server that is too old, otherwise "". The telemetry of
 // such a server may lack the states of replicas or the transfers.
-func (p Picture) Unsupported() string {
+func (p ClusterState) Unsupported() string {
 	for _, m := range p.Members {
 		if (m.Reported || m.Version != "") && serverversion.Parse(m.Version).Old() {
 			return fmt.Sprintf("%s runs Qdrant %q, and %s is the oldest that is supported", m, m.Version, serverversion.Oldest)

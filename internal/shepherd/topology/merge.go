@@ -99,7 +99,7 @@ type ownReplica struct {
 
 func newMerger(views []View) *merger {
 	members, _ := members(answersOf(views), statefulSet(views))
-	p := Picture{Members: members}
+	p := ClusterState{Members: members}
 	m := &merger{joined: map[clusterapi.PeerID]bool{}, reported: map[clusterapi.PeerID]bool{}, reports: map[clusterapi.PeerID]report{}}
 	for _, member := range members {
 		m.joined[member.ID] = member.Answers && p.Joined(member.ID)

@@ -51,14 +51,14 @@ type Observer struct {
 
 	mu      sync.Mutex
 	reports map[clusterapi.PeerID]report
-	last    Picture
+	last    ClusterState
 	// late are the requests for reports that did not come in time, by pod. Each channel is closed at the end of its
 	// request.
 	late map[string]<-chan struct{}
 }
 
 // Observe asks all targets once, without a memory. See Observer.Observe.
-func Observe(ctx context.Context, targets []Target, timeout time.Duration) (Picture, []View) {
+func Observe(ctx context.Context, targets []Target, timeout time.Duration) (ClusterState, []View) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return (&Observer{Timeout: timeout}).Observe(ctx, targets)
@@ -69,7 +69,7 @@ func Observe(ctx context.Context, targets []Target, timeout time.Duration) (Pict
 // peers times that of shards.
 //
 // A request for a report that takes longer than the look goes on until the context ends, or for half a minute.
-func (o *Observer) Observe(ctx context.Context, targets []Target) (Picture, []View) {
+func (o *Observer) Observe(ctx context.Context, targets []Target) (ClusterState, []View) {
 	views := make([]View, len(targets))
 	each := func(ask func(target Target, view *View)) {
 		var asking sync.WaitGroup
@@ -153,7 +153,7 @@ func (o *Observer) isLate(pod string) bool {
 
 // recall completes the picture with what peers reported earlier, and remembers what they report now. It forgets a peer
 // that did not answer: its next process may have lost what the last one had.
-func (o *Observer) recall(p Picture, now map[clusterapi.PeerID]report) Picture {
+func (o *Observer) recall(p ClusterState, now map[clusterapi.PeerID]report) ClusterState {
 	reports := make(map[clusterapi.PeerID]report, len(now))
 	for i := range p.Members {
 		m := &p.Members[i]
@@ -177,7 +177,7 @@ func (o *Observer) recall(p Picture, now map[clusterapi.PeerID]report) Picture {
 			}
 		}
 	} else if !p.Unreported {
-		o.last = Picture{At: p.At, Collections: copyCollections(p.Collections)}
+		o.last = ClusterState{At: p.At, Collections: copyCollections(p.Collections)}
 	}
 	p.settle(reports)
 	return p

@@ -56,7 +56,7 @@ func TestAPeerThatDoesNotReportIsAlive(t *testing.T) {
 		cluster := &pods{fixture(3, collection("a", 2, on(1, 2)))}
 		cluster.views[1].State.Quota = full()
 		o := &Observer{Timeout: time.Second}
-		look := func() Picture {
+		look := func() ClusterState {
 			p, _ := o.Observe(t.Context(), cluster.targets())
 			return p
 		}

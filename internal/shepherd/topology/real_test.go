@@ -34,7 +34,7 @@ func put(t *testing.T, url, body string) {
 type realCluster struct {
 	*qdrantprocess.Cluster
 	t       *testing.T
-	picture Picture
+	picture ClusterState
 }
 
 func startReal(t *testing.T, env ...string) *realCluster {

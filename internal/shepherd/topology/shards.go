@@ -26,7 +26,7 @@ type ShardReplica struct {
 }
 
 // Shard returns a shard by its collection and id.
-func (p Picture) Shard(collection string, id clusterapi.ShardID) (Shard, bool) {
+func (p ClusterState) Shard(collection string, id clusterapi.ShardID) (Shard, bool) {
 	if s := p.Find(collection, id); s != nil {
 		return *s, true
 	}
@@ -34,7 +34,7 @@ func (p Picture) Shard(collection string, id clusterapi.ShardID) (Shard, bool) {
 }
 
 // Find returns the picture's own entry of a shard, which the caller may change, or nil.
-func (p Picture) Find(collection string, id clusterapi.ShardID) *Shard {
+func (p ClusterState) Find(collection string, id clusterapi.ShardID) *Shard {
 	i, found := slices.BinarySearchFunc(p.Collections, collection, func(c Collection, name string) int { return cmp.Compare(c.Name, name) })
 	if !found {
 		return nil
@@ -60,7 +60,7 @@ func (s Shard) On(id clusterapi.PeerID) (Replica, bool) {
 }
 
 // Involves reports whether any shard has a replica on the peer, or a transfer from or to it.
-func (p Picture) Involves(id clusterapi.PeerID) bool {
+func (p ClusterState) Involves(id clusterapi.PeerID) bool {
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			if _, holds := s.On(id); holds || slices.ContainsFunc(s.Transfers, func(t clusterapi.Transfer) bool { return t.From == id || t.To == id }) {
@@ -72,7 +72,7 @@ func (p Picture) Involves(id clusterapi.PeerID) bool {
 }
 
 // Replicas returns the replicas on a peer, in order of collections and shards.
-func (p Picture) Replicas(id clusterapi.PeerID) []ShardReplica {
+func (p ClusterState) Replicas(id clusterapi.PeerID) []ShardReplica {
 	var held []ShardReplica
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -97,7 +97,7 @@ func (c Collection) Wanted(s Shard, peers int) int {
 // WholeWithout reports whether the shard has an Active replica on a peer that answers and has joined, other than the
 // excepted peers. The server reports a lost peer's replicas as Active until a write to them fails, so the state alone
 // is not enough.
-func (p Picture) WholeWithout(shard Shard, except ...clusterapi.PeerID) bool {
+func (p ClusterState) WholeWithout(shard Shard, except ...clusterapi.PeerID) bool {
 	return slices.ContainsFunc(shard.Replicas, func(r Replica) bool {
 		member, known := p.Member(r.Peer)
 		return r.State == clusterapi.Active && known && member.Answers && p.Joined(r.Peer) && !slices.Contains(except, r.Peer)
@@ -106,7 +106,7 @@ func (p Picture) WholeWithout(shard Shard, except ...clusterapi.PeerID) bool {
 
 // Whole reports whether all shards are whole, and the reasons why not: each replica is Active on a peer that answers,
 // each shard has as many replicas as it should have (see Wanted), and no transfer or resharding is in progress.
-func (p Picture) Whole() (bool, []string) {
+func (p ClusterState) Whole() (bool, []string) {
 	var reasons []string
 	joined := p.Size()
 	for _, c := range p.Collections {
@@ -124,7 +124,7 @@ func (p Picture) Whole() (bool, []string) {
 }
 
 // missing returns what a shard lacks to be whole.
-func (p Picture) missing(c Collection, s Shard, wanted int) []string {
+func (p ClusterState) missing(c Collection, s Shard, wanted int) []string {
 	name := fmt.Sprintf("shard %s/%d", c.Name, s.ID)
 	var reasons []string
 	for _, r := range s.Replicas {

@@ -11,7 +11,7 @@ import (
 
 // cutOf returns the state of a cluster of so many pods, or why its volumes would not fit together. A restore edits each
 // volume alone, so all peers must have applied the same entries, and no replica may be on its way to another state.
-func cutOf(p topology.Picture, pods int) (Cut, error) {
+func cutOf(p topology.ClusterState, pods int) (Cut, error) {
 	if ok, why := p.Quorum(); !ok {
 		return Cut{}, errors.New(why)
 	}
@@ -50,7 +50,7 @@ func cutOf(p topology.Picture, pods int) (Cut, error) {
 
 // pointsAtRest returns the points of a shard, or what is going on with it. A Dead replica is no obstacle: a full peer may have
 // some for days, and a restore copies the shard to it anyway.
-func pointsAtRest(p topology.Picture, c topology.Collection, s topology.Shard) (points int, err error) {
+func pointsAtRest(p topology.ClusterState, c topology.Collection, s topology.Shard) (points int, err error) {
 	switch {
 	case c.Resharding || len(s.Transfers) > 0:
 		return 0, errors.New("is being transferred")

@@ -87,7 +87,7 @@ func (w *fixture) finish(s *snapshotv1.VolumeSnapshot) {
 	}))
 }
 
-func (w *fixture) look(context.Context, int) topology.Picture {
+func (w *fixture) look(context.Context, int) topology.ClusterState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var views []topology.View

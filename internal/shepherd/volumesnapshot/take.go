@@ -25,7 +25,7 @@ type TakeOptions struct {
 	// Class is the VolumeSnapshotClass; if it is empty, the default of the driver is used.
 	Class string
 	// Look returns a picture of the cluster from so many pods. Sync writes the changes of a pod's data volume to its device.
-	Look func(ctx context.Context, pods int) topology.Picture
+	Look func(ctx context.Context, pods int) topology.ClusterState
 	Sync func(ctx context.Context, pod string) error
 	// Patience bounds each wait of an attempt: for a cluster at rest, and for the driver to cut the volumes. It also bounds how
 	// long the driver may report an error after that.

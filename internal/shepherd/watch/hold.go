@@ -25,7 +25,7 @@ type stop struct {
 	// the server refuses the key; zero if that is not so.
 	apiAway, denied, noPermit, keyAway time.Time
 
-	picture  topology.Picture // as of the last time that all peers were asked for their shards
+	picture  topology.ClusterState // as of the last time that all peers were asked for their shards
 	looked   time.Time
 	said     StopVerdict
 	saidAt   time.Time

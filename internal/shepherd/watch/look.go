@@ -48,7 +48,7 @@ func (w *watcher) look(ctx context.Context) {
 // lookAtPeers asks the other peers if that is due, and returns the latest picture. Until the pod is ready, it needs
 // what all peers report of their shards. Then it only needs to know whether they list its peer, which /cluster says. A
 // hold looks on its own.
-func (w *watcher) lookAtPeers(ctx context.Context, self Self, progress Progress, readyz bool) topology.Picture {
+func (w *watcher) lookAtPeers(ctx context.Context, self Self, progress Progress, readyz bool) topology.ClusterState {
 	before, _ := w.seen()
 	if !self.Answers || self.Single {
 		return before.picture
@@ -150,12 +150,12 @@ func refused(err error) bool {
 }
 
 // lookAtAll asks all peers for their lists of peers and the states of their shards.
-func (w *watcher) lookAtAll(ctx context.Context) topology.Picture {
+func (w *watcher) lookAtAll(ctx context.Context) topology.ClusterState {
 	return w.observe(ctx, w.observer, func(reader topology.Reader) topology.Reader { return reader })
 }
 
 // lookAtLists asks all peers for their lists of peers alone.
-func (w *watcher) lookAtLists(ctx context.Context) topology.Picture {
+func (w *watcher) lookAtLists(ctx context.Context) topology.ClusterState {
 	lists := &topology.Observer{Timeout: w.options.AskTimeout}
 	return w.observe(ctx, lists, func(reader topology.Reader) topology.Reader { return listsOnly{reader} })
 }
@@ -168,7 +168,7 @@ func (listsOnly) State(context.Context) (clusterapi.State, error) {
 }
 
 // observe asks all peers. It asks again if the answers list peers of more ordinals than it asked.
-func (w *watcher) observe(ctx context.Context, observer *topology.Observer, reader func(topology.Reader) topology.Reader) topology.Picture {
+func (w *watcher) observe(ctx context.Context, observer *topology.Observer, reader func(topology.Reader) topology.Reader) topology.ClusterState {
 	for {
 		asked := w.ordinals()
 		picture, _ := observer.Observe(ctx, w.targets(asked, reader))

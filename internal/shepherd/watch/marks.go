@@ -12,7 +12,7 @@ import (
 // Marks returns the annotations to set on a claim (a nil value removes one) after this peer was seen alive on it, and
 // a sentence if the existing annotations are wrong. For a claim without a mark it returns none: tend marks all such
 // claims together.
-func Marks(claim kube.Claim, me clusterapi.PeerID, p topology.Picture, ready bool) (annotations map[string]*string, problem string) {
+func Marks(claim kube.Claim, me clusterapi.PeerID, p topology.ClusterState, ready bool) (annotations map[string]*string, problem string) {
 	annotations = map[string]*string{}
 	switch {
 	case claim.Peer == me:

@@ -124,4 +124,4 @@ func (w *fixture) version(ordinal int, version string, age time.Duration) *fixtu
 	return w.change(ordinal, func(v *topology.View) { v.State.Version, v.State.Started = version, began.Add(-age) })
 }
 
-func (w *fixture) draw() topology.Picture { return topology.Draw(began, w.views) }
+func (w *fixture) draw() topology.ClusterState { return topology.Draw(began, w.views) }

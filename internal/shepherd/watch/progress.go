@@ -63,7 +63,7 @@ func fencedFor(why string) Readiness { return Readiness{Why: "the server is fenc
 // The progress closes when the process is whole: until then its replicas may miss writes and must not count as
 // copies. Later trouble in the cluster does not open it again, because one lost peer would remove all others from the
 // Services.
-func (g Progress) Observe(me Self, p topology.Picture, readyz bool) (Progress, Readiness) {
+func (g Progress) Observe(me Self, p topology.ClusterState, readyz bool) (Progress, Readiness) {
 	switch {
 	case me.Silent():
 		g.Closed = false
@@ -145,7 +145,7 @@ func remember(sick map[string]bool, replicas []topology.ShardReplica) map[string
 }
 
 // lost returns why a member no longer takes part in the cluster, or "".
-func lost(me topology.Member, p topology.Picture) string {
+func lost(me topology.Member, p topology.ClusterState) string {
 	if stopped(me) && consensusWorks(p) {
 		return "the server's consensus has stopped, and that of a majority works"
 	}
@@ -172,14 +172,14 @@ func stopped(m topology.Member) bool { return m.Answers && !m.Working && !m.Rest
 
 // consensusWorks reports whether the consensus of a majority of the voters runs, also while they elect a leader. If it
 // does not, every peer still serves reads and writes, and a pod that leaves the Services helps nobody.
-func consensusWorks(p topology.Picture) bool {
+func consensusWorks(p topology.ClusterState) bool {
 	working, voters := p.Voters()
 	return 2*working > voters
 }
 
 // leaderless reports whether the consensus has stopped on so many voters that the others are no majority. There is no
 // leader until they are restarted, and a rollout goes on only while the pods that it has restarted are ready.
-func leaderless(p topology.Picture) bool {
+func leaderless(p topology.ClusterState) bool {
 	_, voters := p.Voters()
 	away := 0
 	for _, m := range p.Members {
@@ -192,7 +192,7 @@ func leaderless(p topology.Picture) bool {
 
 // upToDate reports whether the server has applied what the others know of the consensus. /readyz says that too, but
 // only when no replica is Dead any more.
-func upToDate(me topology.Member, p topology.Picture) bool {
+func upToDate(me topology.Member, p topology.ClusterState) bool {
 	return me.Raft.PendingOperations == 0 && !slices.ContainsFunc(p.Members, func(m topology.Member) bool {
 		return p.Live(m.ID) && m.Raft.Commit > me.Raft.Commit
 	})
@@ -200,7 +200,7 @@ func upToDate(me topology.Member, p topology.Picture) bool {
 
 // missing returns what a process still lacks to be whole, or "". A server that is over its quota recovers no replica
 // that has missed a write. It serves all others, so its pod does not wait for those.
-func (g Progress) missing(me topology.Member, p topology.Picture, readyz bool) string {
+func (g Progress) missing(me topology.Member, p topology.ClusterState, readyz bool) string {
 	waived := map[string]bool{}
 	if me.Quota.Full() != "" {
 		for _, r := range p.Replicas(me.ID) {

@@ -51,7 +51,7 @@ type watcher struct {
 // snapshot is the result of the last look.
 type snapshot struct {
 	self      Self
-	picture   topology.Picture
+	picture   topology.ClusterState
 	readiness Readiness
 }
 

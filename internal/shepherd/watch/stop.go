@@ -64,7 +64,7 @@ type StopCase struct {
 	Pod     string
 	Ordinal int
 	Self    Self
-	Picture topology.Picture
+	Picture topology.ClusterState
 	// APIAway is how long reads from the API server have failed, PermitAway how long taking the permit has failed; 0
 	// if they succeed. While reads fail, StatefulSet, OwnPod and Claim are the last answers of this stop, or zero if
 	// there were none.

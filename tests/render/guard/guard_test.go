@@ -220,7 +220,7 @@ func TestTendReadsTheRefusal(t *testing.T) {
 			{Type: autoscalingv2.AbleToScale, Status: corev1.ConditionFalse, Message: refusal.Error()},
 		}},
 	})
-	wish, err := kube.New(api, names).ReadAutoscaler().Wish(t.Context())
+	wish, err := kube.New(api, names).ReadAutoscaler().DesiredReplicas(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, 3, wish)
 }

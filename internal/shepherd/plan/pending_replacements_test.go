@@ -32,7 +32,7 @@ func TestMadeAdd(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			made, want := Made{}, Made{}
+			made, want := PendingReplacements{}, PendingReplacements{}
 			if test.made != nil {
 				made[shard] = test.made
 			}

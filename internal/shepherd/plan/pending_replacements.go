@@ -8,14 +8,14 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Made are copies that shepherd made to replace others: of each shard the peer of the new copy, and the peer of the
+// PendingReplacements are copies that shepherd made to replace others: of each shard the peer of the new copy, and the peer of the
 // copy that it replaces. While both exist, one of them is surplus, which the picture alone does not show: somebody may
 // have made a copy for reads, or a shard key may have a higher replication factor than its collection.
-type Made map[ShardName]map[clusterapi.PeerID]clusterapi.PeerID
+type PendingReplacements map[ShardName]map[clusterapi.PeerID]clusterapi.PeerID
 
 // Clone returns a copy that shares nothing.
-func (made Made) Clone() Made {
-	cloned := Made{}
+func (made PendingReplacements) Clone() PendingReplacements {
+	cloned := PendingReplacements{}
 	for shard, copies := range made {
 		cloned[shard] = maps.Clone(copies)
 	}
@@ -24,7 +24,7 @@ func (made Made) Clone() Made {
 
 // Add adds what a move makes, and forgets what an earlier copy on the same peer replaced: that copy is gone. It reports
 // whether it has changed anything.
-func (made Made) Add(m Move) bool {
+func (made PendingReplacements) Add(m Move) bool {
 	copies := m.Kind == ReplicateShard && !m.Overwrites || m.Kind == MoveShard || m.Instead != 0
 	if !copies || m.Instead != 0 && made[m.Shard][m.To] == m.Instead {
 		return false
@@ -38,7 +38,7 @@ func (made Made) Add(m Move) bool {
 }
 
 // Set has the copy on a peer replace the one on another, whatever else is known of the two.
-func (made Made) Set(shard ShardName, by, of clusterapi.PeerID) {
+func (made PendingReplacements) Set(shard ShardName, by, of clusterapi.PeerID) {
 	if made[shard] == nil {
 		made[shard] = map[clusterapi.PeerID]clusterapi.PeerID{}
 	}
@@ -47,7 +47,7 @@ func (made Made) Set(shard ShardName, by, of clusterapi.PeerID) {
 
 // release takes the peer out of the chains of replacements. Copies that replaced its copy still replace one another,
 // and the copy that it replaced. It reports whether the peer was in a chain.
-func (made Made) release(name ShardName, id clusterapi.PeerID) bool {
+func (made PendingReplacements) release(name ShardName, id clusterapi.PeerID) bool {
 	if !made.has(name, id) {
 		return false
 	}
@@ -71,7 +71,7 @@ func (made Made) release(name ShardName, id clusterapi.PeerID) bool {
 }
 
 // has reports whether the peer's copy was made to replace another, or another was made to replace it.
-func (made Made) has(name ShardName, id clusterapi.PeerID) bool {
+func (made PendingReplacements) has(name ShardName, id clusterapi.PeerID) bool {
 	for by, of := range made[name] {
 		if by == id || of == id {
 			return true
@@ -82,7 +82,7 @@ func (made Made) has(name ShardName, id clusterapi.PeerID) bool {
 
 // groups returns the peers of the replicas that replace one another, each group in order of the ids. A peer whose copy
 // is gone still joins a copy that replaced it to the one that it replaced.
-func (made Made) groups(name ShardName, replicas []topology.Replica) [][]clusterapi.PeerID {
+func (made PendingReplacements) groups(name ShardName, replicas []topology.Replica) [][]clusterapi.PeerID {
 	if len(made[name]) == 0 {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (made Made) groups(name ShardName, replicas []topology.Replica) [][]cluster
 
 // first returns the peer of the copy that began the chain of replacements. Add makes no circles; of one that an edited
 // ConfigMap holds, it is the lowest id.
-func (made Made) first(name ShardName, id clusterapi.PeerID) clusterapi.PeerID {
+func (made PendingReplacements) first(name ShardName, id clusterapi.PeerID) clusterapi.PeerID {
 	chain := []clusterapi.PeerID{id}
 	for {
 		of, replaces := made[name][chain[len(chain)-1]]
@@ -119,7 +119,7 @@ func (made Made) first(name ShardName, id clusterapi.PeerID) clusterapi.PeerID {
 // Settle forgets the shards whose copies no longer replace one another, except those that are busy: the copy may be
 // about to begin. It reports whether it has forgotten any. The replicas of a shard that peers disagree on are in doubt,
 // so it forgets nothing of it.
-func (made Made) Settle(p topology.Picture, busy func(ShardName) bool) bool {
+func (made PendingReplacements) Settle(p topology.ClusterState, busy func(ShardName) bool) bool {
 	settled := false
 	for name := range made {
 		shard, found := p.Shard(name.Collection, name.Shard)

@@ -9,9 +9,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// Picture is the state of a cluster at one moment, as all peers report it. It is a value: nothing in it is shared or
+// ClusterState is the state of a cluster at one moment, as all peers report it. It is a value: nothing in it is shared or
 // changed later.
-type Picture struct {
+type ClusterState struct {
 	At time.Time
 	// Members are all peers that answer or that an answering peer lists, in order of their ids.
 	Members []Member
