@@ -33,7 +33,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
@@ -97,7 +97,7 @@ func (r *release) managedServers(t *testing.T, c *qdrantprocess.Cluster) {
 		claims := m.API.CoreV1().PersistentVolumeClaims(shepherdtest.Namespace)
 		claim, err := claims.Get(t.Context(), "qdrant-storage-"+server.Name, metav1.GetOptions{})
 		require.NoError(t, err)
-		claim.Annotations[kube.AnnotationPeer] = id.String()
+		claim.Annotations[protocol.AnnotationPeer] = id.String()
 		_, err = claims.Update(t.Context(), claim, metav1.UpdateOptions{})
 		require.NoError(t, err)
 	}
@@ -153,7 +153,7 @@ func paused(t *testing.T, r *release) {
 	m := r.managed(t, 3, qdranttest.Options{})
 	r.fires(t, func() {
 		m.changeSet(t, func(set *appsv1.StatefulSet) {
-			metav1.SetMetaDataAnnotation(&set.ObjectMeta, kube.AnnotationPaused, "true")
+			metav1.SetMetaDataAnnotation(&set.ObjectMeta, protocol.AnnotationPaused, "true")
 		})
 	}, "ShepherdPaused")
 	r.fires(t, func() { m.Cluster.SetReplicationFactor("words", 3) }, "ShepherdReplicasMissing")

@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -56,7 +57,7 @@ func TestAStoredSetOfVolumeSnapshots(t *testing.T) {
 	claim, err := client.Core.CoreV1().PersistentVolumeClaims("production").Get(t.Context(), "qdrant-storage-q-2", metav1.GetOptions{})
 	require.NoError(t, err)
 	assert.Equal(t, "fast", *claim.Spec.StorageClassName)
-	assert.Equal(t, "103", claim.Annotations[kube.AnnotationPeer])
+	assert.Equal(t, "103", claim.Annotations[protocol.AnnotationPeer])
 }
 
 // TestAStoredBackup compares a restore with what was read from the source of the backup.

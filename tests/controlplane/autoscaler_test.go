@@ -20,7 +20,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	shepherdkube "github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/metricsapi"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -125,7 +125,7 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 			})
 		}},
 		{"it_wants_to_shrink_when_the_calm_lasts_and_the_guard_holds_it", func(t *testing.T) {
-			d.tell(t, tend.Guard{MinReplicas: 2, Reason: "shards are not whole: one of a test"})
+			d.tell(t, protocol.Guard{MinReplicas: 2, Reason: "shards are not whole: one of a test"})
 			begin := time.Now()
 			d.use(t, calm)
 			d.awaitAutoscaler(t, "refused", func(hpa *autoscalingv2.HorizontalPodAutoscaler) error {
@@ -139,7 +139,7 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 		}},
 		{"it_shrinks_to_three_when_all_is_whole", func(t *testing.T) {
 			begin := time.Now()
-			d.tell(t, tend.Guard{MinReplicas: 2, Whole: true})
+			d.tell(t, protocol.Guard{MinReplicas: 2, Whole: true})
 			awaitReplicas(t, record, least, least)
 			assert.GreaterOrEqual(t, time.Since(begin), 3*period, "10, 8, 6, 4, 3: three waits between four steps")
 			d.awaitAutoscaler(t, "it wants less", func(hpa *autoscalingv2.HorizontalPodAutoscaler) error {
@@ -241,10 +241,10 @@ func (d *deployment) use(t *testing.T, usage metricsapi.Usage) {
 }
 
 // tell writes into tend's ConfigMap what tend would write.
-func (d *deployment) tell(t *testing.T, guard tend.Guard) {
+func (d *deployment) tell(t *testing.T, guard protocol.Guard) {
 	t.Helper()
 	patch := fmt.Appendf(nil, `{"data":{%q:"%d",%q:"%t",%q:%q}}`,
-		tend.KeyMinReplicas, guard.MinReplicas, tend.KeyWhole, guard.Whole, tend.KeyReason, guard.Reason)
+		protocol.KeyMinReplicas, guard.MinReplicas, protocol.KeyWhole, guard.Whole, protocol.KeyReason, guard.Reason)
 	_, err := suite.CoreV1().ConfigMaps(d.namespace).Patch(t.Context(), d.name+"-shepherd", types.MergePatchType, patch, metav1.PatchOptions{})
 	require.NoError(t, err)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -75,7 +75,7 @@ func TestHelm4(t *testing.T) {
 	c.scale(t, 5)
 	c.awaitReady(t, 5)
 	c.requireOwners(t, []string{autoscalerManager + " Update scale"}, "spec", "replicas")
-	c.tell(t, tend.Guard{MinReplicas: 2, Whole: true})
+	c.tell(t, protocol.Guard{MinReplicas: 2, Whole: true})
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
 		c.four.Upgrade(t, release.Chart, productionValues(nil, revised(1)))
 	}))
@@ -83,7 +83,7 @@ func TestHelm4(t *testing.T) {
 	c.requireOwners(t, []string{"helm Apply", autoscalerManager + " Update scale"}, "spec", "replicas")
 	state, err := suite.CoreV1().ConfigMaps(c.namespace).Get(t.Context(), c.name+"-shepherd", metav1.GetOptions{})
 	require.NoError(t, err)
-	assert.Equal(t, "2", state.Data[tend.KeyMinReplicas], "what tend has written")
+	assert.Equal(t, "2", state.Data[protocol.KeyMinReplicas], "what tend has written")
 
 	// The autoscaler goes on: a value that changes has one owner, who changed it.
 	c.scale(t, 6)

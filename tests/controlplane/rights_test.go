@@ -35,6 +35,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/authority"
 	shepherdkube "github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
@@ -215,7 +216,7 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 		return err
 	},
 	"kube.Client.AnnotateClaim": func(ctx context.Context, c caller) error {
-		return c.AnnotateClaim(ctx, 0, map[string]*string{shepherdkube.AnnotationVerdict: new("waits")})
+		return c.AnnotateClaim(ctx, 0, map[string]*string{protocol.AnnotationVerdict: new("waits")})
 	},
 	"kube.Client.DeletePod": func(ctx context.Context, c caller) error {
 		err := c.DeletePod(ctx, c.Names().Pod(0), "of another pod")

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -110,7 +110,7 @@ func TestKeyRotation(t *testing.T) {
 		d.awaitOneCluster(t, 2)
 		require.NoError(t, k8s.Poll(t.Context(), timeouts.Drained, "the claim is marked as drained", func(ctx context.Context) error {
 			claim, err := d.claim(ctx, 2)
-			if err == nil && claim.Annotations[kube.AnnotationDrained] == "" {
+			if err == nil && claim.Annotations[protocol.AnnotationDrained] == "" {
 				err = errors.New("not yet")
 			}
 			return err

@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -102,7 +102,7 @@ func (d *deployment) unfencedSince(since time.Time) func(context.Context) error 
 			return err
 		}
 		for _, claim := range claims.Items {
-			if report := kube.ParseIsolation(claim.Annotations[kube.AnnotationIsolation]); report.Fenced.After(since) {
+			if report := protocol.ParseIsolation(claim.Annotations[protocol.AnnotationIsolation]); report.Fenced.After(since) {
 				return fmt.Errorf("the server of claim %s was fenced: %s", claim.Name, report)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -123,7 +123,7 @@ func TestLostNodes(t *testing.T) {
 		}
 		require.NoError(t, k8s.Steady(t.Context(), lostNodeAfter+timeouts.Settle, "no peer is replaced", func(ctx context.Context) error {
 			state, err := c.CoreV1().ConfigMaps(d.namespace).Get(ctx, "q-shepherd", metav1.GetOptions{})
-			if err == nil && state.Data[tend.KeyReplace]+state.Data[tend.KeyUnattended] != "" {
+			if err == nil && state.Data[protocol.KeyReplace]+state.Data[protocol.KeyUnattended] != "" {
 				err = fmt.Errorf("%v", state.Data)
 			}
 			return err

@@ -17,7 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	internal "github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -188,7 +188,7 @@ func TestShepherdLosses(t *testing.T) {
 		assert.Empty(t, everywhere.Judge(t.Context(), d.peers(t)).Lost, "nothing of the survivor is lost")
 		require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, "the decision is forgotten", func(ctx context.Context) error {
 			claim, err := d.claim(ctx, 0)
-			if err == nil && claim.Annotations[internal.AnnotationSurvivor] != "" {
+			if err == nil && claim.Annotations[protocol.AnnotationSurvivor] != "" {
 				err = errors.New("it is still on the claim")
 			}
 			return err
@@ -214,7 +214,7 @@ func (d *deployment) awaitVerdict(t *testing.T, ordinal int, verdict string) {
 		if err != nil {
 			return err
 		}
-		if text := claim.Annotations[internal.AnnotationVerdict]; !strings.Contains(text, verdict) {
+		if text := claim.Annotations[protocol.AnnotationVerdict]; !strings.Contains(text, verdict) {
 			return fmt.Errorf("it says %q", text)
 		}
 		return nil

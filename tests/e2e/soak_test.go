@@ -22,7 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -233,7 +233,7 @@ func (s *soak) deletePods(t *testing.T, count int) {
 	before := uids(pods)
 	for _, pod := range pods[:count] {
 		if os.Getenv(soakWithoutPermit) != "" {
-			patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, kube.AnnotationStopNow, strings.Join([]string{"shards", "permit"}, ","))
+			patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, protocol.AnnotationStopNow, strings.Join([]string{"shards", "permit"}, ","))
 			_, err := s.cluster.CoreV1().Pods(s.namespace).Patch(t.Context(), pod.Name, types.StrategicMergePatchType, []byte(patch), metav1.PatchOptions{})
 			require.NoError(t, err)
 		}

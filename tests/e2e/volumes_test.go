@@ -20,7 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
@@ -97,11 +97,11 @@ func TestVolumes(t *testing.T) {
 			assert.Contains(t, clone.shell(t, "", variables+page[listSets]+page[restoreBeside]), "Created 3 claims")
 			claim, err := clone.claim(t.Context(), 2)
 			require.NoError(t, err)
-			annotate := "kubectl annotate pvc " + claim.Name + " " + kube.AnnotationRestored
+			annotate := "kubectl annotate pvc " + claim.Name + " " + protocol.AnnotationRestored
 			clone.shell(t, "", annotate+"-")
 			clone.Install(t, release.Chart, clone.values(t, values...))
 			clone.awaitVerdict(t, 2, "wait-clone")
-			clone.shell(t, "", annotate+"='"+claim.Annotations[kube.AnnotationRestored]+"'")
+			clone.shell(t, "", annotate+"='"+claim.Annotations[protocol.AnnotationRestored]+"'")
 		})
 		step(t, "with it, the copy becomes whole", func() {
 			clone.WaitReady(t, 3)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -31,7 +31,7 @@ func acceptLossCommand(b builder) *cobra.Command {
 func runAcceptLoss(ctx context.Context, s *settings, args []string) error {
 	var shards []plan.ShardName
 	for _, arg := range args {
-		shard, ok := tend.ParseShard(arg)
+		shard, ok := protocol.ParseShard(arg)
 		if !ok {
 			return commandline.Usage("%q is not of the form COLLECTION/SHARD, such as words/3", arg)
 		}
@@ -134,16 +134,16 @@ func condition(p topology.ClusterState, r topology.Replica) string {
 func accept(data map[string]string, losses []shardLoss) {
 	for _, loss := range losses {
 		shard := []plan.ShardName{loss.name}
-		data[tend.KeyAcceptLoss] = addLosses(data[tend.KeyAcceptLoss], shard)
+		data[protocol.KeyAcceptLoss] = addLosses(data[protocol.KeyAcceptLoss], shard)
 		if loss.unloaded {
-			data[tend.KeyAcceptOverwrite] = addLosses(data[tend.KeyAcceptOverwrite], shard)
+			data[protocol.KeyAcceptOverwrite] = addLosses(data[protocol.KeyAcceptOverwrite], shard)
 		}
 	}
 }
 
 // addLosses appends shards to the list and keeps the lines that it has.
 func addLosses(list string, shards []plan.ShardName) string {
-	listed, _ := tend.ParseLosses(list)
+	listed, _ := protocol.ParseLosses(list)
 	if list != "" && !strings.HasSuffix(list, "\n") {
 		list += "\n"
 	}

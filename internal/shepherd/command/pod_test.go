@@ -20,7 +20,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // nobody is a network without anyone in it.
@@ -51,7 +51,7 @@ func TestStartOfTheFirstPod(t *testing.T) {
 	arguments, err := os.ReadFile(filepath.Join(w.Env["SHEPHERD_SHARED"], "arguments"))
 	require.NoError(t, err)
 	assert.Equal(t, "--uri\nhttp://q-0."+domain+":6335\n", strings.TrimRight(string(arguments), "\n")+"\n")
-	assert.Equal(t, "founding", claimOf(t, w, "q-0")[kube.AnnotationPeer])
+	assert.Equal(t, "founding", claimOf(t, w, "q-0")[protocol.AnnotationPeer])
 	assert.Contains(t, out, `"role":"start"`, "the log is on standard output")
 }
 
@@ -72,10 +72,10 @@ func TestStartWithoutAKey(t *testing.T) {
 		ended <- fmt.Sprintln(code, out, said)
 	}()
 
-	require.Eventually(t, func() bool { return strings.HasPrefix(claimOf(t, w, "q-0")[kube.AnnotationVerdict], "wait-key: ") }, within, poll)
+	require.Eventually(t, func() bool { return strings.HasPrefix(claimOf(t, w, "q-0")[protocol.AnnotationVerdict], "wait-key: ") }, within, poll)
 	write("api-key", "sesame")
 	assert.True(t, strings.HasPrefix(<-ended, "0 "))
-	assert.Equal(t, "founding", claimOf(t, w, "q-0")[kube.AnnotationPeer])
+	assert.Equal(t, "founding", claimOf(t, w, "q-0")[protocol.AnnotationPeer])
 }
 
 // The chart renders the version of the image. Where it cannot ask the cluster, this is what refuses an upgrade.
@@ -92,7 +92,9 @@ func TestStartOfAVersionThatIsNotSupported(t *testing.T) {
 		ended <- code
 	}()
 
-	require.Eventually(t, func() bool { return strings.HasPrefix(claimOf(t, w, "q-0")[kube.AnnotationVerdict], "wait-version: ") }, within, poll)
+	require.Eventually(t, func() bool {
+		return strings.HasPrefix(claimOf(t, w, "q-0")[protocol.AnnotationVerdict], "wait-version: ")
+	}, within, poll)
 	cancel()
 	assert.Equal(t, commandline.ExitInterrupted, <-ended)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -138,7 +139,7 @@ func expected(f tend.Snapshot, m topology.Member, lostPods []string) string {
 		if i < 0 {
 			return "" // its claim is deleted
 		}
-		if claim := f.Claims[i]; claim.Marked() && claim.Peer != kube.Founding && claim.Peer != m.ID {
+		if claim := f.Claims[i]; claim.Marked() && claim.Peer != protocol.Founding && claim.Peer != m.ID {
 			return "" // the volume belongs to another peer
 		}
 	}
@@ -182,12 +183,12 @@ func (r rescue) text() string {
 	return out.String()
 }
 
-func (r rescue) decision() kube.Survivor {
+func (r rescue) decision() protocol.Survivor {
 	ids := make([]string, 0, len(r.lost))
 	for _, m := range r.lost {
 		ids = append(ids, m.ID.String())
 	}
-	return kube.Survivor{Asked: time.Now().Unix(), Peer: r.survivor.ID, Lost: strings.Join(ids, ",")}
+	return protocol.Survivor{Asked: time.Now().Unix(), Peer: r.survivor.ID, Lost: strings.Join(ids, ",")}
 }
 
 // carryOut stores the decision, and restarts the pod of the survivor, whose start carries it out. Losses are accepted
@@ -195,13 +196,15 @@ func (r rescue) decision() kube.Survivor {
 func (r rescue) carryOut(ctx context.Context, s *settings, seen look) error {
 	decision := r.decision()
 	text := decision.String()
-	if kube.ParseSurvivor(text) != decision {
+	if protocol.ParseSurvivor(text) != decision {
 		return errors.New("storing the decision: " + text + " cannot be read again")
 	}
-	if err := seen.client.AnnotateClaim(ctx, r.survivor.Ordinal, map[string]*string{kube.AnnotationSurvivor: &text}); err != nil {
+	if err := seen.client.AnnotateClaim(ctx, r.survivor.Ordinal, map[string]*string{protocol.AnnotationSurvivor: &text}); err != nil {
 		return err
 	}
-	err := seen.client.UpdateState(ctx, func(data map[string]string) { data[tend.KeyAcceptLoss] = addLosses(data[tend.KeyAcceptLoss], r.gone) })
+	err := seen.client.UpdateState(ctx, func(data map[string]string) {
+		data[protocol.KeyAcceptLoss] = addLosses(data[protocol.KeyAcceptLoss], r.gone)
+	})
 	if err != nil {
 		return err
 	}

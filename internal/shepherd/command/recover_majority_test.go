@@ -15,8 +15,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // annotate changes an annotation of the claim of an ordinal; "" removes it.
@@ -42,7 +41,7 @@ func loseMajority(t *testing.T) *fixture {
 	w.Cluster.SetPoints("everywhere", 0, 10, 1000)
 	for _, s := range w.Cluster.Servers()[1:] {
 		s.Stop()
-		w.annotate(t, s.Ordinal(), kube.AnnotationVerdict, fmt.Sprintf("%s peer=%d: the volume is empty", start.WaitLostVolume, s.ID()))
+		w.annotate(t, s.Ordinal(), protocol.AnnotationVerdict, fmt.Sprintf("%s peer=%d: the volume is empty", protocol.WaitLostVolume, s.ID()))
 		pods := w.API.CoreV1().Pods("search")
 		pod, err := pods.Get(t.Context(), s.Name(), metav1.GetOptions{})
 		require.NoError(t, err)
@@ -72,7 +71,7 @@ func TestRecoverMajority(t *testing.T) {
 	assert.Equal(t, map[string]string{"acceptLoss": "gone/0\n"}, w.State(t))
 	claim, err := w.API.CoreV1().PersistentVolumeClaims("search").Get(t.Context(), "qdrant-storage-q-0", metav1.GetOptions{})
 	require.NoError(t, err)
-	decision := kube.ParseSurvivor(claim.Annotations[kube.AnnotationSurvivor])
+	decision := protocol.ParseSurvivor(claim.Annotations[protocol.AnnotationSurvivor])
 	assert.EqualValues(t, 1001, decision.Peer)
 	assert.Equal(t, "1002,1003", decision.Lost)
 	_, err = w.API.CoreV1().Pods("search").Get(t.Context(), "q-0", metav1.GetOptions{})
@@ -87,7 +86,7 @@ func TestRecoverMajorityWithAFencedSurvivor(t *testing.T) {
 	w.API.PrependReactor("get", "persistentvolumeclaims", func(action clienttesting.Action) (bool, runtime.Object, error) {
 		object, err := w.API.Tracker().Get(action.GetResource(), action.GetNamespace(), action.(clienttesting.GetAction).GetName())
 		if now := time.Now(); err == nil {
-			object.(*corev1.PersistentVolumeClaim).Annotations[kube.AnnotationIsolation] = kube.Isolation{Since: now, Renewed: now, Fenced: now}.String()
+			object.(*corev1.PersistentVolumeClaim).Annotations[protocol.AnnotationIsolation] = protocol.Isolation{Since: now, Renewed: now, Fenced: now}.String()
 		}
 		return true, object, err
 	})
@@ -98,7 +97,7 @@ func TestRecoverMajorityWithAFencedSurvivor(t *testing.T) {
 	code, out, said := w.RunAndReact(t.Context(), "is lifted", func() {
 		claim, err := w.API.CoreV1().PersistentVolumeClaims("search").Get(t.Context(), "qdrant-storage-q-0", metav1.GetOptions{})
 		require.NoError(t, err)
-		assert.Contains(t, claim.Annotations, kube.AnnotationUnfencedUntil)
+		assert.Contains(t, claim.Annotations, protocol.AnnotationUnfencedUntil)
 		require.NoError(t, w.Cluster.Server(0).Start())
 	}, "recover-majority", "q-0", "--lost=q-1,q-2", "--confirm=q")
 	require.Zero(t, code, said)
@@ -115,19 +114,19 @@ func TestRecoverMajorityRefuses(t *testing.T) {
 		"a majority answers":        {change: func(t *testing.T, w *fixture) { require.NoError(t, w.Cluster.Server(1).Start()) }, want: "a majority of the peers answers"},
 		"no such pod":               {args: []string{"q-7"}, want: "the StatefulSet has no such pod"},
 		"another pod is the one":    {args: []string{"q-1"}, want: "answers too"},
-		"a peer that may come back": {change: func(t *testing.T, w *fixture) { w.annotate(t, 2, kube.AnnotationVerdict, "") }, want: "peer 1003 (q-2) does not answer, and nothing shows that its volume is lost"},
+		"a peer that may come back": {change: func(t *testing.T, w *fixture) { w.annotate(t, 2, protocol.AnnotationVerdict, "") }, want: "peer 1003 (q-2) does not answer, and nothing shows that its volume is lost"},
 		"a claim without a mark": {change: func(t *testing.T, w *fixture) {
-			w.annotate(t, 2, kube.AnnotationVerdict, "")
-			w.annotate(t, 2, kube.AnnotationPeer, "")
+			w.annotate(t, 2, protocol.AnnotationVerdict, "")
+			w.annotate(t, 2, protocol.AnnotationPeer, "")
 		}, want: "nothing shows that its volume is lost"},
 		"a verdict on another peer": {change: func(t *testing.T, w *fixture) {
-			w.annotate(t, 2, kube.AnnotationVerdict, fmt.Sprintf("%s peer=77: the volume is empty", start.WaitLostVolume))
+			w.annotate(t, 2, protocol.AnnotationVerdict, fmt.Sprintf("%s peer=77: the volume is empty", protocol.WaitLostVolume))
 		}, want: "nothing shows that its volume is lost"},
 		"a verdict of an earlier pod": {change: func(t *testing.T, w *fixture) {
-			w.annotate(t, 2, kube.AnnotationVerdictPod, "uid-of-an-earlier-pod")
+			w.annotate(t, 2, protocol.AnnotationVerdictPod, "uid-of-an-earlier-pod")
 		}, want: "nothing shows that its volume is lost"},
 		"a claim that cannot be read": {change: func(t *testing.T, w *fixture) {
-			w.annotate(t, 2, kube.AnnotationStarts, "x")
+			w.annotate(t, 2, protocol.AnnotationStarts, "x")
 		}, want: "its claim does not show whether its volume is lost"},
 		"the decision cannot be stored": {change: func(_ *testing.T, w *fixture) {
 			w.API.PrependReactor("patch", "persistentvolumeclaims", func(clienttesting.Action) (bool, runtime.Object, error) {
@@ -167,8 +166,8 @@ func TestRecoverMajorityRefuses(t *testing.T) {
 func TestRecoverMajorityOfNodesThatAreGone(t *testing.T) {
 	t.Parallel()
 	w := loseMajority(t)
-	w.annotate(t, 1, kube.AnnotationVerdict, "")
-	w.annotate(t, 2, kube.AnnotationVerdict, "")
+	w.annotate(t, 1, protocol.AnnotationVerdict, "")
+	w.annotate(t, 2, protocol.AnnotationVerdict, "")
 	code, _, said := w.Run(t.Context(), "recover-majority", "q-0", "--confirm", "q", "--lost", "q-1")
 	assert.Equal(t, 1, code)
 	assert.Contains(t, said, "peer 1003 (q-2)")

@@ -12,7 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // repairFlags are those of the command repair alone.
@@ -33,7 +33,7 @@ func repairCommand(b builder) *cobra.Command {
 }
 
 func (r *repairFlags) run(ctx context.Context, s *settings, args []string) error {
-	name, valid := tend.ParseShard(args[0])
+	name, valid := protocol.ParseShard(args[0])
 	if !valid {
 		return commandline.Usage("%q is not of the form COLLECTION/SHARD; shepherd compare lists the shards", args[0])
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
@@ -69,7 +70,7 @@ func runReplace(ctx context.Context, s *settings, args []string) error {
 }
 
 // consequences says what a replacement deletes, and what comes in its place.
-func consequences(seen look, r tend.Replacement) string {
+func consequences(seen look, r protocol.Replacement) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "Peer %d (%s) leaves the cluster. Its %d replicas move to the other peers, or are copied from them.\n", r.Peer, r.Pod, len(seen.picture.Replicas(r.Peer)))
 	if least, collection := tend.MinReplicas(seen.picture); least >= seen.picture.Size() {
@@ -111,7 +112,7 @@ func cancelReplacement(ctx context.Context, s *settings, seen look) error {
 }
 
 // followReplacement shows the progress of a request until the new peer has joined.
-func followReplacement(ctx context.Context, s *settings, r tend.Replacement) error {
+func followReplacement(ctx context.Context, s *settings, r protocol.Replacement) error {
 	if err := s.printf("Replacing peer %d (%s). This goes on if you stop watching. `shepherd replace --cancel` cancels it.\n", r.Peer, r.Pod); err != nil || s.noWait {
 		return err
 	}
@@ -128,7 +129,7 @@ func followReplacement(ctx context.Context, s *settings, r tend.Replacement) err
 	})
 }
 
-func replacementProgress(seen look, r tend.Replacement) string {
+func replacementProgress(seen look, r protocol.Replacement) string {
 	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
 	line := fmt.Sprintf("%d replicas left", len(seen.picture.Replicas(r.Peer)))
 	for _, note := range outlook.Notes {

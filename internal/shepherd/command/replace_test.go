@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
 func TestReplace(t *testing.T) {
@@ -31,7 +31,7 @@ func TestReplace(t *testing.T) {
 
 	w.In = "yes\n"
 	run(0, "qdrant-storage-q-1: ", "q-1")
-	request := tend.ParseReplacement(w.State(t)[tend.KeyReplace])
+	request := protocol.ParseReplacement(w.State(t)[protocol.KeyReplace])
 	require.NotNil(t, request)
 	assert.Equal(t, w.Cluster.Server(1).ID(), uint64(request.Peer))
 	run(0, "This goes on if you stop watching", "q-1")

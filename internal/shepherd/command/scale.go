@@ -12,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
@@ -43,8 +44,8 @@ func runScale(ctx context.Context, s *settings, args []string) error {
 		return fmt.Errorf("scaling down to %d: a collection has a replication factor of %d, which needs as many peers; lower the factor first, or keep %d pods",
 			to, least, least)
 	}
-	request := tend.ScaleRequest{From: from, To: to}
-	if err := seen.client.UpdateState(ctx, func(data map[string]string) { data[tend.KeyScale] = request.String() }); err != nil {
+	request := protocol.ScaleRequest{From: from, To: to}
+	if err := seen.client.UpdateState(ctx, func(data map[string]string) { data[protocol.KeyScale] = request.String() }); err != nil {
 		return err
 	}
 	if err := s.printf("Scaling down from %s. The pods above are drained first, and run until then.\n"+
@@ -83,22 +84,22 @@ func cancelScale(ctx context.Context, s *settings, args []string) error {
 	switch {
 	case err != nil:
 		return err
-	case cancelled == tend.ScaleRequest{}:
+	case cancelled == protocol.ScaleRequest{}:
 		return s.printf("There is no request to scale.\n")
 	default:
 		return s.printf("%s", cancelledText(cancelled))
 	}
 }
 
-func cancelledText(r tend.ScaleRequest) string {
+func cancelledText(r protocol.ScaleRequest) string {
 	return fmt.Sprintf("Cancelled scaling down from %s. Shepherd spreads the shards over all pods again.\n", r)
 }
 
 // forgetRequest removes the request to scale down, and returns it; it is zero if there is none.
-func forgetRequest(ctx context.Context, client *kube.Client) (request tend.ScaleRequest, err error) {
+func forgetRequest(ctx context.Context, client *kube.Client) (request protocol.ScaleRequest, err error) {
 	err = client.UpdateState(ctx, func(data map[string]string) {
-		request = tend.ParseScale(data[tend.KeyScale])
-		delete(data, tend.KeyScale)
+		request = protocol.ParseScale(data[protocol.KeyScale])
+		delete(data, protocol.KeyScale)
 	})
 	return request, err
 }
@@ -133,7 +134,7 @@ func inTheValues(pods int) string {
 }
 
 // follow shows the progress of a request until it is done.
-func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
+func follow(ctx context.Context, s *settings, request protocol.ScaleRequest) error {
 	return s.followRequest(ctx, func(seen look) (string, bool, error) {
 		switch {
 		case seen.facts.StatefulSet.Replicas == request.To:
@@ -146,7 +147,7 @@ func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
 }
 
 // progress says what is left on the pods that leave, and how long that takes or why it does not move.
-func progress(seen look, request tend.ScaleRequest) string {
+func progress(seen look, request protocol.ScaleRequest) string {
 	var leaving []statusscreen.Peer
 	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.facts, seen.picture, outlook)

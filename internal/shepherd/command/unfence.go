@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -25,7 +25,7 @@ func (s *settings) unfence(ctx context.Context, seen look, pod string) (look, er
 		return seen, fmt.Errorf("recovering with %s: its server is fenced, because the other peers may still run; if they are lost for good, name their pods with --lost", pod)
 	}
 	until := time.Now().Add(unfencedFor).UTC().Format(time.RFC3339)
-	if err := seen.client.AnnotateClaim(ctx, ordinal, map[string]*string{kube.AnnotationUnfencedUntil: &until}); err != nil {
+	if err := seen.client.AnnotateClaim(ctx, ordinal, map[string]*string{protocol.AnnotationUnfencedUntil: &until}); err != nil {
 		return seen, err
 	}
 	err := s.printf("The fence of %s is lifted until %s. Waiting for its server to start.\n", pod, until)

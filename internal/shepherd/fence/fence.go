@@ -17,6 +17,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // File is in the shared directory while the server is fenced. Process 1 of the server kills it then, and starts it again
@@ -55,7 +56,7 @@ type Fence struct {
 	// against counts the last rounds whose verdicts were against the present state.
 	against int
 	// reported is what the claim has; only exchange uses it.
-	reported kube.Isolation
+	reported protocol.Isolation
 
 	mu        sync.Mutex
 	state     state
@@ -65,7 +66,7 @@ type Fence struct {
 
 // state is the content of File.
 type state struct {
-	kube.Isolation
+	protocol.Isolation
 	// Members are the ordinals of the peers that the server has last listed; none before it has answered.
 	Members []int `json:"members"`
 }
@@ -74,7 +75,7 @@ type state struct {
 func New(options Options) *Fence {
 	f := &Fence{options: options, probers: map[int]*prober{}, evidence: map[int]evidence{}}
 	if text, err := os.ReadFile(f.path()); err == nil && json.Unmarshal(text, &f.state) != nil {
-		f.state = state{Isolation: kube.Isolation{Fenced: time.Now(), Why: "an earlier sidecar has fenced it"}}
+		f.state = state{Isolation: protocol.Isolation{Fenced: time.Now(), Why: "an earlier sidecar has fenced it"}}
 	}
 	return f
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 func TestDecide(t *testing.T) {
@@ -91,7 +92,7 @@ func (r *release) AnnotateClaim(ctx context.Context, ordinal int, annotations ma
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.claims[ordinal].Isolation = kube.ParseIsolation(*annotations[kube.AnnotationIsolation])
+	r.claims[ordinal].Isolation = protocol.ParseIsolation(*annotations[protocol.AnnotationIsolation])
 	return nil
 }
 
@@ -177,5 +178,5 @@ func TestRun(t *testing.T) {
 func TestStoredIsolation(t *testing.T) {
 	t.Parallel()
 	const stored = `{"since":"2026-12-27T10:00:00Z","renewed":"2026-12-27T10:00:09Z","fenced":"2026-12-27T10:00:04Z","lifted":"2026-12-27T10:00:08Z","why":"a cut"}`
-	assert.JSONEq(t, stored, kube.ParseIsolation(stored).String())
+	assert.JSONEq(t, stored, protocol.ParseIsolation(stored).String())
 }

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // Kubernetes is the part of the API server that the fence uses.
@@ -52,7 +53,7 @@ func (f *Fence) exchange(ctx context.Context) {
 	f.mu.Lock()
 	report, unreached := f.state.Isolation, f.unreached
 	f.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, kube.IsolationLife/2)
+	ctx, cancel := context.WithTimeout(ctx, protocol.IsolationLife/2)
 	defer cancel()
 	var asking errgroup.Group
 	if !report.Since.IsZero() {
@@ -66,7 +67,7 @@ func (f *Fence) exchange(ctx context.Context) {
 	}
 	if report != f.reported {
 		asking.Go(func() error {
-			err := f.options.Kubernetes.AnnotateClaim(ctx, f.options.Ordinal, map[string]*string{kube.AnnotationIsolation: new(report.String())})
+			err := f.options.Kubernetes.AnnotateClaim(ctx, f.options.Ordinal, map[string]*string{protocol.AnnotationIsolation: new(report.String())})
 			if err == nil {
 				f.reported = report
 			}

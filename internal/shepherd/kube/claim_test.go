@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 func TestClaimOfOneOrdinal(t *testing.T) {
@@ -16,7 +18,7 @@ func TestClaimOfOneOrdinal(t *testing.T) {
 	api := release()
 	client := New(api, names)
 	bad := "x"
-	require.NoError(t, client.AnnotateClaim(t.Context(), 0, map[string]*string{AnnotationPeer: &bad}))
+	require.NoError(t, client.AnnotateClaim(t.Context(), 0, map[string]*string{protocol.AnnotationPeer: &bad}))
 
 	claim, found, err := client.Claim(t.Context(), 2)
 	require.NoError(t, err, "the claim of another ordinal is no matter")
@@ -38,7 +40,7 @@ func TestClaimOfOneOrdinal(t *testing.T) {
 func TestHeldClaim(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{"": false, "false": false, "true": true, "since Monday": true} {
-		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{AnnotationHold: text}}})
+		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{protocol.AnnotationHold: text}}})
 		require.NoError(t, err)
 		assert.Equal(t, want, claim.Held, text)
 	}
@@ -48,7 +50,7 @@ func TestHeldClaim(t *testing.T) {
 func TestVersionOfTheData(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{"1.19": "1.19", "": "0.0", "new": "0.0"} {
-		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{AnnotationVersion: text}}})
+		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{protocol.AnnotationVersion: text}}})
 		require.NoError(t, err)
 		assert.Equal(t, want, claim.Version.String(), text)
 	}
@@ -58,7 +60,7 @@ func TestReasonsThatAPersonGaveUp(t *testing.T) {
 	t.Parallel()
 	pod := &corev1.Pod{ObjectMeta: meta("q-0")}
 	assert.Empty(t, readPod(names, pod).StopNow)
-	pod.Annotations = map[string]string{AnnotationStopNow: "shards, permit"}
+	pod.Annotations = map[string]string{protocol.AnnotationStopNow: "shards, permit"}
 	assert.Equal(t, []string{"shards", "permit"}, readPod(names, pod).StopNow)
 }
 
@@ -74,9 +76,9 @@ func TestDeletionGrace(t *testing.T) {
 
 func TestForcedStopOfAClaim(t *testing.T) {
 	t.Parallel()
-	want := ForcedStop{Reason: "max_wait", At: time.Unix(1800000000, 0)}
-	for text, want := range map[string]ForcedStop{want.String(): want, "": {}, "max_wait": {}, "max_wait soon": {}} {
-		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{AnnotationForcedStop: text}}})
+	want := protocol.ForcedStop{Reason: "max_wait", At: time.Unix(1800000000, 0)}
+	for text, want := range map[string]protocol.ForcedStop{want.String(): want, "": {}, "max_wait": {}, "max_wait soon": {}} {
+		claim, err := readClaim(names, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: names.Claim(0), Annotations: map[string]string{protocol.AnnotationForcedStop: text}}})
 		require.NoError(t, err)
 		assert.Equal(t, want, claim.Forced, text)
 	}

@@ -21,6 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // within is how long a test waits for what another goroutine does.
@@ -180,8 +182,8 @@ func TestClaims(t *testing.T) {
 	assert.Equal(t, []int{0, 2}, []int{claims[0].Ordinal, claims[1].Ordinal})
 
 	peer, verdict := "42", "start"
-	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{AnnotationPeer: &peer, AnnotationVerdict: &verdict}))
-	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{AnnotationVerdict: nil}))
+	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{protocol.AnnotationPeer: &peer, protocol.AnnotationVerdict: &verdict}))
+	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{protocol.AnnotationVerdict: nil}))
 	claims, err = client.Claims(t.Context(), 3)
 	require.NoError(t, err)
 	assert.EqualValues(t, 42, claims[1].Peer)
@@ -190,7 +192,7 @@ func TestClaims(t *testing.T) {
 	require.ErrorContains(t, client.AnnotateClaim(t.Context(), 1, nil), "annotating claim qdrant-storage-q-1")
 	newer, drained := "of another version", "42"
 	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{"qdrant-shepherd.io/newer": &newer}))
-	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{AnnotationDrained: &drained}))
+	require.NoError(t, client.AnnotateClaim(t.Context(), 2, map[string]*string{protocol.AnnotationDrained: &drained}))
 	claims, err = client.Claims(t.Context(), 3)
 	require.NoError(t, err)
 	assert.Equal(t, Claim{Name: "qdrant-storage-q-2", UID: "uid-of-x", Ordinal: 2, Peer: 42, Drained: 42}, claims[1], "what is not known is ignored")
@@ -199,7 +201,7 @@ func TestClaims(t *testing.T) {
 	assert.Equal(t, newer, object.Annotations["qdrant-shepherd.io/newer"], "and kept")
 
 	bad := "x"
-	require.NoError(t, client.AnnotateClaim(t.Context(), 0, map[string]*string{AnnotationPeer: &bad}))
+	require.NoError(t, client.AnnotateClaim(t.Context(), 0, map[string]*string{protocol.AnnotationPeer: &bad}))
 	claims, err = client.Claims(t.Context(), 3)
 	require.NoError(t, err, "one claim that can't be read hides no other")
 	require.Len(t, claims, 2)
@@ -380,7 +382,7 @@ func TestCacheFollowsPodsAndClaims(t *testing.T) {
 	_, err = api.CoreV1().Pods("search").Create(ctx, pod, metav1.CreateOptions{})
 	require.NoError(t, err)
 	peer := "9"
-	require.NoError(t, cache.AnnotateClaim(ctx, 2, map[string]*string{AnnotationPeer: &peer}))
+	require.NoError(t, cache.AnnotateClaim(ctx, 2, map[string]*string{protocol.AnnotationPeer: &peer}))
 
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		pods, err := cache.Pods(ctx)
@@ -391,7 +393,7 @@ func TestCacheFollowsPodsAndClaims(t *testing.T) {
 		assert.EqualValues(c, 9, claims[1].Peer)
 	}, within, 10*time.Millisecond)
 	bad := "x"
-	require.NoError(t, cache.AnnotateClaim(ctx, 0, map[string]*string{AnnotationPeer: &bad}))
+	require.NoError(t, cache.AnnotateClaim(ctx, 0, map[string]*string{protocol.AnnotationPeer: &bad}))
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		claims, err := cache.Claims(ctx, 3)
 		assert.NoError(c, err, "one claim that can't be read hides no other")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 )
 
@@ -26,7 +27,7 @@ func readStatefulSet(object *appsv1.StatefulSet) StatefulSet {
 		UID:      string(object.UID),
 		Replicas: replicasOf(object),
 		Deleting: object.DeletionTimestamp != nil,
-		Paused:   set(object.Annotations[AnnotationPaused]),
+		Paused:   set(object.Annotations[protocol.AnnotationPaused]),
 		Updating: updating(object),
 	}
 	s.Orphaning = s.Deleting && slices.Contains(object.Finalizers, metav1.FinalizerOrphanDependents)
@@ -77,7 +78,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		Created:  object.CreationTimestamp.Time,
 		Changed:  changed(object),
 	}
-	if reasons := strings.ReplaceAll(object.Annotations[AnnotationStopNow], " ", ""); reasons != "" {
+	if reasons := strings.ReplaceAll(object.Annotations[protocol.AnnotationStopNow], " ", ""); reasons != "" {
 		pod.StopNow = strings.Split(reasons, ",")
 	}
 	if seconds := object.Spec.TerminationGracePeriodSeconds; seconds != nil {
@@ -151,40 +152,40 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 		Name:       object.Name,
 		UID:        string(object.UID),
 		Ordinal:    names.Ordinal(object.Name),
-		Verdict:    object.Annotations[AnnotationVerdict],
-		VerdictPod: object.Annotations[AnnotationVerdictPod],
-		Version:    serverversion.Parse(object.Annotations[AnnotationVersion]),
-		Held:       set(object.Annotations[AnnotationHold]),
-		Survivor:   ParseSurvivor(object.Annotations[AnnotationSurvivor]),
-		Forced:     ParseForcedStop(object.Annotations[AnnotationForcedStop]),
-		HeldStop:   ParseHeldStop(object.Annotations[AnnotationHeldStop]),
-		Isolation:  ParseIsolation(object.Annotations[AnnotationIsolation]),
+		Verdict:    object.Annotations[protocol.AnnotationVerdict],
+		VerdictPod: object.Annotations[protocol.AnnotationVerdictPod],
+		Version:    serverversion.Parse(object.Annotations[protocol.AnnotationVersion]),
+		Held:       set(object.Annotations[protocol.AnnotationHold]),
+		Survivor:   protocol.ParseSurvivor(object.Annotations[protocol.AnnotationSurvivor]),
+		Forced:     protocol.ParseForcedStop(object.Annotations[protocol.AnnotationForcedStop]),
+		HeldStop:   protocol.ParseHeldStop(object.Annotations[protocol.AnnotationHeldStop]),
+		Isolation:  protocol.ParseIsolation(object.Annotations[protocol.AnnotationIsolation]),
 
-		Certificates: certs.ParseReport(object.Annotations[AnnotationCertificates]),
+		Certificates: certs.ParseReport(object.Annotations[protocol.AnnotationCertificates]),
 	}
-	claim.Survived = claim.Survivor.Asked != 0 && object.Annotations[AnnotationSurvived] == strconv.FormatInt(claim.Survivor.Asked, 10)
-	claim.UnfencedUntil, _ = time.Parse(time.RFC3339, object.Annotations[AnnotationUnfencedUntil]) // any other text lifts nothing
-	claim.Free, claim.Size = parseSpace(object.Annotations[AnnotationSpace])
+	claim.Survived = claim.Survivor.Asked != 0 && object.Annotations[protocol.AnnotationSurvived] == strconv.FormatInt(claim.Survivor.Asked, 10)
+	claim.UnfencedUntil, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationUnfencedUntil]) // any other text lifts nothing
+	claim.Free, claim.Size = parseSpace(object.Annotations[protocol.AnnotationSpace])
 	var err error
-	if claim.Peer, err = peerAnnotation(object, AnnotationPeer); err != nil {
+	if claim.Peer, err = peerAnnotation(object, protocol.AnnotationPeer); err != nil {
 		return claim, err
 	}
-	if claim.Drained, err = peerAnnotation(object, AnnotationDrained); err != nil {
+	if claim.Drained, err = peerAnnotation(object, protocol.AnnotationDrained); err != nil {
 		return claim, err
 	}
-	if claim.Retired, err = peerAnnotation(object, AnnotationRetired); err != nil {
+	if claim.Retired, err = peerAnnotation(object, protocol.AnnotationRetired); err != nil {
 		return claim, err
 	}
-	if text, found := object.Annotations[AnnotationRestored]; found {
-		claim.Restored = &Restored{}
+	if text, found := object.Annotations[protocol.AnnotationRestored]; found {
+		claim.Restored = &protocol.Restored{}
 		if json.Unmarshal([]byte(text), claim.Restored) != nil || claim.Restored.ID == "" {
-			return claim, &unreadable{claim: object.Name, annotation: AnnotationRestored, text: text, wanted: "record of a restore"}
+			return claim, &unreadable{claim: object.Name, annotation: protocol.AnnotationRestored, text: text, wanted: "record of a restore"}
 		}
 	}
-	if text, found := object.Annotations[AnnotationStarts]; found {
+	if text, found := object.Annotations[protocol.AnnotationStarts]; found {
 		claim.Starts, err = strconv.Atoi(text)
 		if err != nil || claim.Starts < 0 {
-			return claim, &unreadable{claim: object.Name, annotation: AnnotationStarts, text: text, wanted: "number of starts"}
+			return claim, &unreadable{claim: object.Name, annotation: protocol.AnnotationStarts, text: text, wanted: "number of starts"}
 		}
 	}
 	return claim, nil
@@ -206,8 +207,8 @@ func peerAnnotation(object *corev1.PersistentVolumeClaim, key string) (clusterap
 	if !found {
 		return 0, nil
 	}
-	if text == FoundingText && key == AnnotationPeer {
-		return Founding, nil
+	if text == protocol.FoundingText && key == protocol.AnnotationPeer {
+		return protocol.Founding, nil
 	}
 	id, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || id == 0 {
@@ -235,12 +236,4 @@ func (u *unreadable) Error() string {
 func IsUnreadable(err error) bool {
 	var u *unreadable
 	return errors.As(err, &u)
-}
-
-// PeerText returns a peer's id as an annotation has it.
-func PeerText(id clusterapi.PeerID) string {
-	if id == Founding {
-		return FoundingText
-	}
-	return id.String()
 }

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 var names = Names{Namespace: "search", StatefulSet: "q", Lease: "q-stop", Leader: "q-leader", State: "q-state"}
@@ -64,7 +65,7 @@ func TestUpdating(t *testing.T) {
 func TestPaused(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]bool{"": false, "false": false, "true": true, "until monday": true} {
-		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{AnnotationPaused: value}}}
+		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{protocol.AnnotationPaused: value}}}
 		assert.Equal(t, want, readStatefulSet(set).Paused, value)
 	}
 	assert.False(t, readStatefulSet(&appsv1.StatefulSet{}).Paused)
@@ -145,17 +146,17 @@ func TestReadClaim(t *testing.T) {
 		{
 			name: "all marks",
 			annotations: map[string]string{
-				AnnotationPeer: "18446744073709551615", AnnotationStarts: "7", AnnotationVerdict: "start", AnnotationDrained: "12",
+				protocol.AnnotationPeer: "18446744073709551615", protocol.AnnotationStarts: "7", protocol.AnnotationVerdict: "start", protocol.AnnotationDrained: "12",
 			},
 			want:   Claim{Peer: 18446744073709551615, Starts: 7, Verdict: "start", Drained: 12},
 			marked: true,
 		},
-		{name: "a cluster is being founded", annotations: map[string]string{AnnotationPeer: "founding"}, want: Claim{Peer: Founding}, marked: true},
-		{name: "an empty mark is no absent one", annotations: map[string]string{AnnotationPeer: ""}, err: `peer-id is "", which is not a peer id`},
-		{name: "a mark that is no id", annotations: map[string]string{AnnotationPeer: "unknown"}, err: `peer-id is "unknown", which is not a peer id`},
-		{name: "zero is no id", annotations: map[string]string{AnnotationPeer: "0"}, err: `peer-id is "0"`},
-		{name: "nothing is drained while founding", annotations: map[string]string{AnnotationDrained: "founding"}, err: `drained is "founding"`},
-		{name: "starts are a number", annotations: map[string]string{AnnotationStarts: "-1"}, err: `starts is "-1", which is not a number of starts`},
+		{name: "a cluster is being founded", annotations: map[string]string{protocol.AnnotationPeer: "founding"}, want: Claim{Peer: protocol.Founding}, marked: true},
+		{name: "an empty mark is no absent one", annotations: map[string]string{protocol.AnnotationPeer: ""}, err: `peer-id is "", which is not a peer id`},
+		{name: "a mark that is no id", annotations: map[string]string{protocol.AnnotationPeer: "unknown"}, err: `peer-id is "unknown", which is not a peer id`},
+		{name: "zero is no id", annotations: map[string]string{protocol.AnnotationPeer: "0"}, err: `peer-id is "0"`},
+		{name: "nothing is drained while founding", annotations: map[string]string{protocol.AnnotationDrained: "founding"}, err: `drained is "founding"`},
+		{name: "starts are a number", annotations: map[string]string{protocol.AnnotationStarts: "-1"}, err: `starts is "-1", which is not a number of starts`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -176,8 +177,8 @@ func TestReadClaim(t *testing.T) {
 
 func TestPeerTextIsReadBack(t *testing.T) {
 	t.Parallel()
-	for _, id := range []clusterapi.PeerID{Founding, 2, 4404843217} {
-		object := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{AnnotationPeer: PeerText(id)}}}
+	for _, id := range []clusterapi.PeerID{protocol.Founding, 2, 4404843217} {
+		object := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{protocol.AnnotationPeer: protocol.PeerText(id)}}}
 		claim, err := readClaim(names, object)
 		require.NoError(t, err)
 		assert.Equal(t, id, claim.Peer)

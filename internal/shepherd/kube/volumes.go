@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // DataTemplate is the name of the claim template of the data volume.
@@ -112,7 +114,7 @@ func readVolume(object *corev1.PersistentVolumeClaim, template string, ordinal i
 	v := Volume{
 		Claim: object.Name, UID: string(object.UID), ResourceVersion: object.ResourceVersion, Template: template, Ordinal: ordinal,
 		Class: spec.Class, Requested: spec.Size, Capacity: object.Status.Capacity.Storage().Value(), Deleting: object.DeletionTimestamp != nil,
-		SelectedNode: object.Annotations["volume.kubernetes.io/selected-node"], Refused: object.Annotations[AnnotationGrowthRefused],
+		SelectedNode: object.Annotations["volume.kubernetes.io/selected-node"], Refused: object.Annotations[protocol.AnnotationGrowthRefused],
 	}
 	if object.Status.Phase == corev1.ClaimBound {
 		v.Bound = object.Spec.VolumeName
@@ -133,14 +135,14 @@ func readVolume(object *corev1.PersistentVolumeClaim, template string, ordinal i
 // never lowers a request that a person has just raised. If the API server refuses the size, Grow records why on the claim.
 func (c *Client) Grow(ctx context.Context, v Volume, size int64) error {
 	patch := growth(size)
-	patch["metadata"] = map[string]any{"resourceVersion": v.ResourceVersion, "annotations": map[string]any{AnnotationGrowthRefused: nil}}
+	patch["metadata"] = map[string]any{"resourceVersion": v.ResourceVersion, "annotations": map[string]any{protocol.AnnotationGrowthRefused: nil}}
 	err := c.patchClaim(ctx, v.Claim, patch, metav1.PatchOptions{})
 	if err == nil {
 		return nil
 	}
 	if IsRefused(err) && err.Error() != v.Refused {
 		// The caller reports the refusal, so a failure to record it adds nothing.
-		_ = c.patchClaim(ctx, v.Claim, annotating(map[string]*string{AnnotationGrowthRefused: new(err.Error())}), metav1.PatchOptions{})
+		_ = c.patchClaim(ctx, v.Claim, annotating(map[string]*string{protocol.AnnotationGrowthRefused: new(err.Error())}), metav1.PatchOptions{})
 	}
 	return fmt.Errorf("growing claim %s to %s: %w", v.Claim, Quantity(size), err)
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
@@ -78,7 +79,7 @@ func New(t testing.TB, n int, options qdranttest.Options) *Release {
 		}}
 		pod.Labels = map[string]string{"statefulset.kubernetes.io/pod-name": server.Name(), "topology.kubernetes.io/zone": "a"}
 		claim := &corev1.PersistentVolumeClaim{ObjectMeta: in("qdrant-storage-" + server.Name())}
-		claim.Annotations = map[string]string{kube.AnnotationPeer: fmt.Sprint(server.ID())}
+		claim.Annotations = map[string]string{protocol.AnnotationPeer: fmt.Sprint(server.ID())}
 		objects = append(objects, pod, claim)
 	}
 	w.API = fake.NewClientset(objects...)

@@ -18,8 +18,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
 var names = kube.Names{Namespace: "default", StatefulSet: "q"}
@@ -80,7 +80,7 @@ func (a *apiServer) Claim(ctx context.Context, ordinal int) (kube.Claim, bool, e
 	if !found {
 		return kube.Claim{}, false, nil
 	}
-	if annotations[kube.AnnotationPeer] == garbage {
+	if annotations[protocol.AnnotationPeer] == garbage {
 		return kube.Claim{}, true, garbled(ordinal)
 	}
 	return claimOf(ordinal, annotations), true, nil
@@ -91,7 +91,7 @@ const garbage = "garbage"
 
 func garbled(ordinal int) error {
 	_, _, err := kube.New(fake.NewClientset(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-		Namespace: names.Namespace, Name: names.Claim(ordinal), Annotations: map[string]string{kube.AnnotationPeer: garbage},
+		Namespace: names.Namespace, Name: names.Claim(ordinal), Annotations: map[string]string{protocol.AnnotationPeer: garbage},
 	}}), names).Claim(context.Background(), ordinal)
 	return err
 }
@@ -132,7 +132,7 @@ func (a *apiServer) annotation(ordinal int, key string) string {
 func (a *apiServer) unmark(ordinal int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.claims[ordinal], kube.AnnotationPeer)
+	delete(a.claims[ordinal], protocol.AnnotationPeer)
 }
 
 func (a *apiServer) claim(ordinal int) kube.Claim {
@@ -141,25 +141,25 @@ func (a *apiServer) claim(ordinal int) kube.Claim {
 	return claimOf(ordinal, a.claims[ordinal])
 }
 
-func (a *apiServer) verdict(ordinal int) start.Verdict {
-	return start.ParseStartDecision(a.claim(ordinal).Verdict).Verdict
+func (a *apiServer) verdict(ordinal int) protocol.Verdict {
+	return protocol.ParseStartDecision(a.claim(ordinal).Verdict).Verdict
 }
 
 func claimOf(ordinal int, annotations map[string]string) kube.Claim {
-	claim := kube.Claim{Name: names.Claim(ordinal), Ordinal: ordinal, Verdict: annotations[kube.AnnotationVerdict]}
-	claim.Starts, _ = strconv.Atoi(annotations[kube.AnnotationStarts])
-	claim.Survivor = kube.ParseSurvivor(annotations[kube.AnnotationSurvivor])
-	claim.Survived = annotations[kube.AnnotationSurvived] != ""
-	claim.Version = serverversion.Parse(annotations[kube.AnnotationVersion])
-	claim.Peer = peer(annotations[kube.AnnotationPeer])
-	claim.Drained = peer(annotations[kube.AnnotationDrained])
-	_ = json.Unmarshal([]byte(annotations[kube.AnnotationRestored]), &claim.Restored) // it stays nil without the annotation
+	claim := kube.Claim{Name: names.Claim(ordinal), Ordinal: ordinal, Verdict: annotations[protocol.AnnotationVerdict]}
+	claim.Starts, _ = strconv.Atoi(annotations[protocol.AnnotationStarts])
+	claim.Survivor = protocol.ParseSurvivor(annotations[protocol.AnnotationSurvivor])
+	claim.Survived = annotations[protocol.AnnotationSurvived] != ""
+	claim.Version = serverversion.Parse(annotations[protocol.AnnotationVersion])
+	claim.Peer = peer(annotations[protocol.AnnotationPeer])
+	claim.Drained = peer(annotations[protocol.AnnotationDrained])
+	_ = json.Unmarshal([]byte(annotations[protocol.AnnotationRestored]), &claim.Restored) // it stays nil without the annotation
 	return claim
 }
 
 func peer(text string) clusterapi.PeerID {
-	if text == kube.FoundingText {
-		return kube.Founding
+	if text == protocol.FoundingText {
+		return protocol.Founding
 	}
 	id, _ := strconv.ParseUint(text, 10, 64)
 	return clusterapi.PeerID(id)

@@ -26,7 +26,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
@@ -242,7 +242,7 @@ func (c *realCluster) await(t *testing.T, members int) {
 }
 
 // waitsWith checks that a pod does not start, for this reason.
-func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict start.Verdict) start.StartDecision {
+func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict protocol.Verdict) protocol.StartDecision {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -252,7 +252,7 @@ func (c *realCluster) waitsWith(t *testing.T, p *realPod, verdict start.Verdict)
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
 	require.NoFileExists(t, filepath.Join(p.dir, start.ArgumentsFile))
-	return start.ParseStartDecision(c.api.claim(p.ordinal).Verdict)
+	return protocol.ParseStartDecision(c.api.claim(p.ordinal).Verdict)
 }
 
 // call asks a server for what has no method in the client.
@@ -371,7 +371,7 @@ func TestRealServers(t *testing.T) {
 			p.kill()
 			require.NoError(t, os.RemoveAll(p.storage()))
 			require.NoError(t, os.Mkdir(p.storage(), 0o755))
-			d := c.waitsWith(t, p, start.WaitLostVolume)
+			d := c.waitsWith(t, p, protocol.WaitLostVolume)
 			assert.Equal(t, before, d.Peer)
 			other.forget(t, before)
 			c.upAll(t, p)
@@ -382,7 +382,7 @@ func TestRealServers(t *testing.T) {
 		p := c.pods[2]
 		before := c.api.claim(2).Peer
 		c.pods[1].forget(t, before)
-		c.api.annotate(2, kube.AnnotationDrained, before.String())
+		c.api.annotate(2, protocol.AnnotationDrained, before.String())
 		p.kill()
 		c.upAll(t, p)
 		assert.NotEqual(t, before, c.api.claim(2).Peer)
@@ -401,7 +401,7 @@ func TestRealServers(t *testing.T) {
 		require.NoError(t, os.Rename(p.storage(), p.storage()+".latest"))
 		require.NoError(t, os.Mkdir(p.storage(), 0o755))
 		require.NoError(t, os.CopyFS(p.storage(), os.DirFS(old)))
-		c.waitsWith(t, p, start.WaitOldVolume)
+		c.waitsWith(t, p, protocol.WaitOldVolume)
 		require.NoError(t, os.RemoveAll(p.storage()))
 		require.NoError(t, os.Rename(p.storage()+".latest", p.storage()))
 		c.upAll(t, p)
@@ -424,9 +424,9 @@ func TestRealServers(t *testing.T) {
 		}
 		for _, p := range lost {
 			ids = append(ids, c.api.claim(p.ordinal).Peer.String())
-			assert.Equal(t, c.api.claim(p.ordinal).Peer, c.waitsWith(t, p, start.WaitLostVolume).Peer)
+			assert.Equal(t, c.api.claim(p.ordinal).Peer, c.waitsWith(t, p, protocol.WaitLostVolume).Peer)
 		}
-		c.api.annotate(0, kube.AnnotationSurvivor, kube.Survivor{Asked: 7, Peer: own, Lost: strings.Join(ids, ",")}.String())
+		c.api.annotate(0, protocol.AnnotationSurvivor, protocol.Survivor{Asked: 7, Peer: own, Lost: strings.Join(ids, ",")}.String())
 		survivor.kill()
 		require.NoError(t, c.up(t.Context(), survivor))
 		require.EventuallyWithT(t, func(ct *assert.CollectT) {

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // restored reports whether the volume comes from a snapshot and has yet to be adapted.
@@ -32,7 +32,7 @@ func misfit(s Situation) string {
 	r, state := s.Claim.Restored, s.Volume.State
 	again := ": delete the claims of all pods, and restore them again"
 	// A release without shepherd leaves the annotation on its claims.
-	used := again + "; if a server has run on them since the restore, remove their annotation " + kube.AnnotationRestored + " instead, which keeps the data"
+	used := again + "; if a server has run on them since the restore, remove their annotation " + protocol.AnnotationRestored + " instead, which keeps the data"
 	switch {
 	case !state.Exists:
 		return fmt.Sprintf("claim %s should come from the volume snapshots %s, but its volume is empty%s", s.claimName(), r.Set, again)
@@ -73,7 +73,7 @@ func serviceOf(uri string) []string {
 
 // restore adapts a volume from a snapshot to this release, before any server runs on it. uri returns the address of an
 // ordinal. Each step can be repeated, and the last one records that all are done.
-func restore(storage string, r kube.Restored, uri func(ordinal int) string) error {
+func restore(storage string, r protocol.Restored, uri func(ordinal int) string) error {
 	err := keepOneCopy(storage)
 	if err == nil {
 		err = rewriteConsensus(storage, r, uri)
@@ -87,7 +87,7 @@ func restore(storage string, r kube.Restored, uri func(ordinal int) string) erro
 // rewriteConsensus gives all peers their new addresses, and deletes the log of the consensus. The log has the old
 // addresses, and a peer that joins later would replay it. The result is the state of a peer that has just received a
 // snapshot of the consensus (Persistent::update_from_snapshot), so the leader sends a new peer such a snapshot too.
-func rewriteConsensus(storage string, r kube.Restored, uri func(ordinal int) string) error {
+func rewriteConsensus(storage string, r protocol.Restored, uri func(ordinal int) string) error {
 	addresses := map[clusterapi.PeerID]string{}
 	for ordinal, peer := range r.Peers {
 		addresses[peer] = trimmed(uri(ordinal)) + "/"

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // TestARealClone: Given copies of the volumes of three real servers, between which points were written; When a second cluster
@@ -34,7 +34,7 @@ func TestARealClone(t *testing.T) {
 	}
 	write(0)
 	before := production.sameView(t)
-	mark := kube.Restored{ID: "r", Set: "s", Term: before.Raft.Term, Commit: before.Raft.Commit}
+	mark := protocol.Restored{ID: "r", Set: "s", Term: before.Raft.Term, Commit: before.Raft.Commit}
 	for ordinal, p := range production.pods {
 		// The server may flush meanwhile, and rename a file.
 		require.EventuallyWithT(t, func(ct *assert.CollectT) {
@@ -45,8 +45,8 @@ func TestARealClone(t *testing.T) {
 		mark.Peers = append(mark.Peers, production.api.claim(ordinal).Peer)
 	}
 	for ordinal, peer := range mark.Peers {
-		clone.api.annotate(ordinal, kube.AnnotationPeer, peer.String())
-		clone.api.annotate(ordinal, kube.AnnotationRestored, mark.String())
+		clone.api.annotate(ordinal, protocol.AnnotationPeer, peer.String())
+		clone.api.annotate(ordinal, protocol.AnnotationRestored, mark.String())
 	}
 
 	for _, p := range clone.pods[:3] {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 const (
@@ -26,7 +27,7 @@ func restoredSituation() Situation {
 		Volume: Volume{Restored: "earlier", State: State{
 			Exists: true, Peer: own, Term: 3, Commit: 40, URI: productionURI, Known: map[clusterapi.PeerID]string{own: productionURI, other: ""},
 		}},
-		Claim: kube.Claim{Name: "c", Peer: own, Restored: &kube.Restored{ID: "now", Set: "s", Term: 3, Commit: 40, Peers: []clusterapi.PeerID{own, other}}},
+		Claim: kube.Claim{Name: "c", Peer: own, Restored: &protocol.Restored{ID: "now", Set: "s", Term: 3, Commit: 40, Peers: []clusterapi.PeerID{own, other}}},
 	}
 }
 
@@ -34,21 +35,21 @@ func TestDecideRestored(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(*Situation)
-		want   Verdict
+		want   protocol.Verdict
 		why    string
 	}{
-		"it fits":                     {func(*Situation) {}, Restore, "volume snapshots s"},
-		"also with TLS in the clone":  {func(s *Situation) { s.URI = "https" + s.URI[4:] }, Restore, ""},
-		"it was adapted":              {func(s *Situation) { s.Volume.Restored, s.Volume.State.URI, s.Volume.State.Commit = "now", cloneURI, 50 }, Start, ""},
-		"it is empty":                 {func(s *Situation) { s.Volume.State = State{} }, WaitRestore, "its volume is empty"},
-		"it is that of another pod":   {func(s *Situation) { s.Ordinal = 1 }, WaitRestore, "not that of pod 1"},
-		"it knows a third peer":       {func(s *Situation) { s.Volume.State.Known[33] = "" }, WaitRestore, "not that of pod 0"},
-		"it is from another moment":   {func(s *Situation) { s.Volume.State.Commit++ }, WaitRestore, "commit 41"},
-		"the release has too few":     {func(s *Situation) { s.Replicas = 1 }, WaitRestore, "set replicas to 2"},
-		"the server is too old":       {func(s *Situation) { s.WrongVersion = "it is" }, WaitVersion, ""},
-		"a copy without the mark":     {func(s *Situation) { s.Claim.Restored = nil }, WaitClone, productionURI},
-		"and without an API server":   {func(s *Situation) { s.Claim, s.API = kube.Claim{}, AwayForLong }, WaitClone, ""},
-		"in place, the API went away": {func(s *Situation) { s.URI, s.API = productionURI, AwayForLong }, WaitKubernetes, ""},
+		"it fits":                     {func(*Situation) {}, protocol.Restore, "volume snapshots s"},
+		"also with TLS in the clone":  {func(s *Situation) { s.URI = "https" + s.URI[4:] }, protocol.Restore, ""},
+		"it was adapted":              {func(s *Situation) { s.Volume.Restored, s.Volume.State.URI, s.Volume.State.Commit = "now", cloneURI, 50 }, protocol.Start, ""},
+		"it is empty":                 {func(s *Situation) { s.Volume.State = State{} }, protocol.WaitRestore, "its volume is empty"},
+		"it is that of another pod":   {func(s *Situation) { s.Ordinal = 1 }, protocol.WaitRestore, "not that of pod 1"},
+		"it knows a third peer":       {func(s *Situation) { s.Volume.State.Known[33] = "" }, protocol.WaitRestore, "not that of pod 0"},
+		"it is from another moment":   {func(s *Situation) { s.Volume.State.Commit++ }, protocol.WaitRestore, "commit 41"},
+		"the release has too few":     {func(s *Situation) { s.Replicas = 1 }, protocol.WaitRestore, "set replicas to 2"},
+		"the server is too old":       {func(s *Situation) { s.WrongVersion = "it is" }, protocol.WaitVersion, ""},
+		"a copy without the mark":     {func(s *Situation) { s.Claim.Restored = nil }, protocol.WaitClone, productionURI},
+		"and without an API server":   {func(s *Situation) { s.Claim, s.API = kube.Claim{}, AwayForLong }, protocol.WaitClone, ""},
+		"in place, the API went away": {func(s *Situation) { s.URI, s.API = productionURI, AwayForLong }, protocol.WaitKubernetes, ""},
 	} {
 		s := restoredSituation()
 		c.change(&s)
@@ -83,7 +84,7 @@ func TestRestore(t *testing.T) {
 	t.Parallel()
 	// Above 2^53, where a float64 rounds.
 	peers := []clusterapi.PeerID{9007199254740993, 2, 3}
-	mark := kube.Restored{ID: "now", Term: 3, Commit: 40, Peers: peers}
+	mark := protocol.Restored{ID: "now", Term: 3, Commit: 40, Peers: peers}
 	const shards = 12
 	kept := map[int]clusterapi.PeerID{}
 	for ordinal, peer := range peers {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // ArgumentsFile is the file in the shared directory with the server's arguments, one per line. OnceFile has those of the
@@ -37,7 +38,7 @@ type runner struct {
 	noQuorum   time.Time    // since when peers answer, but no majority
 	same       int          // looks in a row that led to the last decision
 	changed    time.Time    // when a look last found something new
-	last       StartDecision
+	last       protocol.StartDecision
 	said       time.Time
 	complaint  string
 	complained time.Time
@@ -57,7 +58,7 @@ func Run(ctx context.Context, options Options) error {
 	}
 	if o.Single {
 		o.Log.Info("starting without cluster mode")
-		return writeArguments(o.Shared, StartDecision{}, "")
+		return writeArguments(o.Shared, protocol.StartDecision{}, "")
 	}
 	ordinal := o.Names.Ordinal(o.Pod)
 	if ordinal < 0 {
@@ -79,8 +80,8 @@ func Run(ctx context.Context, options Options) error {
 
 // finish writes the server's arguments. Last comes the note that a decision is carried out: a start that ends before it
 // decides again, and no server has run.
-func (r *runner) finish(d StartDecision) error {
-	if err := writeArguments(r.options.Shared, d, r.fallback()); err != nil || d.Verdict != Reinit {
+func (r *runner) finish(d protocol.StartDecision) error {
+	if err := writeArguments(r.options.Shared, d, r.fallback()); err != nil || d.Verdict != protocol.Reinit {
 		return err
 	}
 	return writeSurvived(r.options.Storage, d.Asked)
@@ -88,7 +89,7 @@ func (r *runner) finish(d StartDecision) error {
 
 // pause returns the time until the next look. While a wait lasts, looks become rarer, down to one in ten intervals:
 // pods may wait for days, and each look puts load on the API server and on all peers.
-func (r *runner) pause(d StartDecision) time.Duration {
+func (r *runner) pause(d protocol.StartDecision) time.Duration {
 	interval := r.options.Interval
 	if !d.Verdict.Waits() && r.same <= r.options.Confirm {
 		return interval
@@ -97,10 +98,10 @@ func (r *runner) pause(d StartDecision) time.Duration {
 }
 
 // once looks, decides and acts. It returns the decision and whether the server may start now.
-func (r *runner) once(ctx context.Context) (StartDecision, bool) {
+func (r *runner) once(ctx context.Context) (protocol.StartDecision, bool) {
 	situation, facts, asked := r.assess(ctx)
 	if ctx.Err() != nil {
-		return StartDecision{}, false
+		return protocol.StartDecision{}, false
 	}
 	d := Decide(situation)
 	r.count(d)
@@ -116,7 +117,7 @@ func (r *runner) once(ctx context.Context) (StartDecision, bool) {
 	if err := r.prepare(ctx, d, situation); err != nil {
 		r.complain(d, err)
 		if u, is := errors.AsType[*unwritable](err); is {
-			r.leaveVerdict(ctx, StartDecision{Verdict: WaitUnwritable, Peer: situation.Volume.State.Peer, Why: u.why()}, situation)
+			r.leaveVerdict(ctx, protocol.StartDecision{Verdict: protocol.WaitUnwritable, Peer: situation.Volume.State.Peer, Why: u.why()}, situation)
 		}
 		return d, false
 	}
@@ -135,7 +136,7 @@ func (r *runner) assess(ctx context.Context) (Situation, Facts, int) {
 	return situation, facts, asked
 }
 
-func (r *runner) count(d StartDecision) {
+func (r *runner) count(d protocol.StartDecision) {
 	if d.Annotation() != r.last.Annotation() || r.changed.IsZero() {
 		r.changed = r.now()
 	}
@@ -146,7 +147,7 @@ func (r *runner) count(d StartDecision) {
 }
 
 // say logs a decision when it changes, and a wait once a minute.
-func (r *runner) say(d StartDecision, f Facts) {
+func (r *runner) say(d protocol.StartDecision, f Facts) {
 	if d.Annotation() == r.last.Annotation() && r.now().Sub(r.said) < sayAgain {
 		return
 	}
@@ -166,7 +167,7 @@ func (r *runner) say(d StartDecision, f Facts) {
 }
 
 // complain logs an error when it changes, and once a minute.
-func (r *runner) complain(d StartDecision, err error) {
+func (r *runner) complain(d protocol.StartDecision, err error) {
 	if err.Error() == r.complaint && r.now().Sub(r.complained) < sayAgain {
 		return
 	}
@@ -176,12 +177,12 @@ func (r *runner) complain(d StartDecision, err error) {
 
 // leaveVerdict writes a verdict that waits to the claim, where tend and people see it. If that fails, the next look
 // tries again.
-func (r *runner) leaveVerdict(ctx context.Context, d StartDecision, s Situation) {
+func (r *runner) leaveVerdict(ctx context.Context, d protocol.StartDecision, s Situation) {
 	text := d.Annotation()
 	if s.API != Reached && s.API != Garbled || text == s.Claim.Verdict && s.Claim.VerdictPod == r.options.PodUID || text == r.verdict {
 		return
 	}
-	if err := r.annotate(ctx, map[string]*string{kube.AnnotationVerdict: &text, kube.AnnotationVerdictPod: &r.options.PodUID}); err != nil {
+	if err := r.annotate(ctx, map[string]*string{protocol.AnnotationVerdict: &text, protocol.AnnotationVerdictPod: &r.options.PodUID}); err != nil {
 		r.complain(d, err)
 		return
 	}
@@ -189,7 +190,7 @@ func (r *runner) leaveVerdict(ctx context.Context, d StartDecision, s Situation)
 }
 
 // prepare makes the pod ready for the server: first the volume, then its number of starts, then the claim.
-func (r *runner) prepare(ctx context.Context, d StartDecision, s Situation) error {
+func (r *runner) prepare(ctx context.Context, d protocol.StartDecision, s Situation) error {
 	if err := r.prepareVolume(d, s); err != nil {
 		return &unwritable{err}
 	}
@@ -204,7 +205,7 @@ func (r *runner) prepare(ctx context.Context, d StartDecision, s Situation) erro
 		switch {
 		case err == nil:
 			r.starts = starts
-		case d.Verdict == Start && isFull(err):
+		case d.Verdict == protocol.Start && isFull(err):
 			// A server may run on a full volume, and then data can be deleted.
 			r.options.Log.Warn("starting although the start could not be counted: the volume is full", "error", err.Error())
 			r.starts = s.Volume.Starts
@@ -217,7 +218,7 @@ func (r *runner) prepare(ctx context.Context, d StartDecision, s Situation) erro
 	}
 	err := r.annotate(ctx, marks(d, s, r.starts, r.options.PodUID))
 	refused := Lasted(&r.markAway, err != nil, r.now())
-	if err != nil && d.Verdict == Start && refused >= r.options.APIWait {
+	if err != nil && d.Verdict == protocol.Start && refused >= r.options.APIWait {
 		r.options.Log.Warn("starting although the claim could not be annotated", "error", err.Error())
 		return nil
 	}
@@ -225,23 +226,23 @@ func (r *runner) prepare(ctx context.Context, d StartDecision, s Situation) erro
 }
 
 // prepareVolume moves away what the server must not find on the volume.
-func (r *runner) prepareVolume(d StartDecision, s Situation) error {
+func (r *runner) prepareVolume(d protocol.StartDecision, s Situation) error {
 	storage, v := r.options.Storage, s.Volume
 	switch {
-	case d.Verdict == SetAside:
+	case d.Verdict == protocol.SetAside:
 		return r.setAside(s)
-	case d.Verdict == Restore:
+	case d.Verdict == protocol.Restore:
 		return restore(storage, *s.Claim.Restored, func(ordinal int) string { return r.options.URI(r.options.Names.Pod(ordinal)) })
 	// A founder continues an interrupted founding. After an interrupted join, the leftover state would make it wait
 	// for a leader.
-	case d.Verdict == Found && v.LeftoverPeer != 0 && !v.Beginner, d.Verdict == Join && v.Leftover:
+	case d.Verdict == protocol.Found && v.LeftoverPeer != 0 && !v.Beginner, d.Verdict == protocol.Join && v.Leftover:
 		to, err := setAside(storage, r.now(), v.LeftoverPeer)
 		if err != nil {
 			return err
 		}
 		r.options.Log.Warn("set aside the data on the volume: it belongs to no peer of the cluster", "directory", to)
 	}
-	if d.Verdict == Found {
+	if d.Verdict == protocol.Found {
 		return writeFounding(storage)
 	}
 	return removeFounding(storage)
@@ -257,25 +258,25 @@ func (r *runner) setAside(s Situation) error {
 }
 
 // marks returns the annotations for the claim of a server that starts.
-func marks(d StartDecision, s Situation, starts int, pod string) map[string]*string {
+func marks(d protocol.StartDecision, s Situation, starts int, pod string) map[string]*string {
 	number, verdict := strconv.Itoa(starts), d.Annotation()
-	founding, peer := kube.PeerText(kube.Founding), kube.PeerText(s.Volume.State.Peer)
-	annotations := map[string]*string{kube.AnnotationStarts: &number, kube.AnnotationVerdict: &verdict, kube.AnnotationVerdictPod: &pod}
+	founding, peer := protocol.PeerText(protocol.Founding), protocol.PeerText(s.Volume.State.Peer)
+	annotations := map[string]*string{protocol.AnnotationStarts: &number, protocol.AnnotationVerdict: &verdict, protocol.AnnotationVerdictPod: &pod}
 	if s.Claim.Restored != nil {
-		annotations[kube.AnnotationRestored] = nil
+		annotations[protocol.AnnotationRestored] = nil
 	}
-	if d.Verdict == Reinit {
+	if d.Verdict == protocol.Reinit {
 		asked := strconv.FormatInt(d.Asked, 10)
-		annotations[kube.AnnotationSurvived] = &asked
+		annotations[protocol.AnnotationSurvived] = &asked
 	}
 	switch {
 	// The new peer has no id yet. Its claim is marked before the peer runs, so that no state is ever found on an
 	// unmarked claim. The drained mark of an earlier peer does not apply to it.
-	case d.Verdict == Found, d.Verdict == Join:
-		annotations[kube.AnnotationPeer] = &founding
-		annotations[kube.AnnotationDrained] = nil
-	case s.Claim.Peer == kube.Founding:
-		annotations[kube.AnnotationPeer] = &peer
+	case d.Verdict == protocol.Found, d.Verdict == protocol.Join:
+		annotations[protocol.AnnotationPeer] = &founding
+		annotations[protocol.AnnotationDrained] = nil
+	case s.Claim.Peer == protocol.Founding:
+		annotations[protocol.AnnotationPeer] = &peer
 	}
 	return annotations
 }
@@ -286,8 +287,8 @@ func (r *runner) annotate(ctx context.Context, annotations map[string]*string) e
 
 // writeArguments writes the server's arguments, one per line, for the start script. A server that becomes the only voter
 // does so at its first start, without a peer to bootstrap from: with one it would delete its state.
-func writeArguments(shared string, d StartDecision, fallback string) error {
-	if d.Verdict == Reinit {
+func writeArguments(shared string, d protocol.StartDecision, fallback string) error {
+	if d.Verdict == protocol.Reinit {
 		if err := writeLines(filepath.Join(shared, OnceFile), "--reinit", "--uri", d.URI); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
@@ -82,7 +82,7 @@ func (p *pod) starts(t *testing.T) string {
 
 // waits lets the decision run until the claim has the verdict, and then for some looks more, in which nothing may
 // start.
-func (p *pod) waits(t *testing.T, api *apiServer, ordinal int, verdict start.Verdict) {
+func (p *pod) waits(t *testing.T, api *apiServer, ordinal int, verdict protocol.Verdict) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -148,9 +148,9 @@ func TestFound(t *testing.T) {
 		p := newPod(t, 0, api, nobody(t))
 		assert.Equal(t, "--uri\n"+uri("q-0")+"\n", p.starts(t))
 		claim := api.claim(0)
-		assert.Equal(t, kube.Founding, claim.Peer, "a cluster was formed: that is on the claim before the server runs")
+		assert.Equal(t, protocol.Founding, claim.Peer, "a cluster was formed: that is on the claim before the server runs")
 		assert.Equal(t, 1, claim.Starts)
-		assert.Equal(t, start.Found, api.verdict(0))
+		assert.Equal(t, protocol.Found, api.verdict(0))
 		assert.Equal(t, "1\n", p.read(t, ".shepherd/starts"))
 
 		// The image could not be pulled: the pod comes again, and the server never ran.
@@ -167,7 +167,7 @@ func TestFound(t *testing.T) {
 		// It is emptied, with nobody there.
 		require.NoError(t, os.RemoveAll(p.options.Storage))
 		require.NoError(t, os.Mkdir(p.options.Storage, 0o755))
-		p.waits(t, api, 0, start.WaitEmptied)
+		p.waits(t, api, 0, protocol.WaitEmptied)
 	})
 }
 
@@ -190,10 +190,10 @@ func TestOtherOrdinalsWaitForTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := newAPIServer(3)
 		p := newPod(t, 2, api, nobody(t))
-		p.waits(t, api, 2, start.WaitFirst)
+		p.waits(t, api, 2, protocol.WaitFirst)
 		assert.Equal(t, 1, api.writes, "a verdict is written once")
-		api.annotate(0, kube.AnnotationPeer, "12")
-		p.waits(t, api, 2, start.WaitPeers)
+		api.annotate(0, protocol.AnnotationPeer, "12")
+		p.waits(t, api, 2, protocol.WaitPeers)
 	})
 }
 
@@ -206,7 +206,7 @@ func TestJoin(t *testing.T) {
 		p.state(t, 9, 0, "9", "") // of a server that ran without cluster mode, with its data
 		p.file(t, "collections/c/config.json", "{}")
 		assert.Equal(t, "--uri\n"+uri("q-2")+"\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t))
-		assert.Equal(t, kube.Founding, api.claim(2).Peer, "marked before the server runs")
+		assert.Equal(t, protocol.Founding, api.claim(2).Peer, "marked before the server runs")
 		assert.NoDirExists(t, filepath.Join(p.options.Storage, "collections"), "no cluster may take old data for its own")
 		aside, err := filepath.Glob(filepath.Join(p.options.Storage, ".shepherd/set-aside/*-peer-9/collections/c/config.json"))
 		require.NoError(t, err)
@@ -222,21 +222,21 @@ func TestLostVolume(t *testing.T) {
 		c.Place("c", 1, 0, 2)
 		api := newAPIServer(3)
 		for _, s := range c.Servers() {
-			api.annotate(s.Ordinal(), kube.AnnotationPeer, fmt.Sprint(s.ID()))
+			api.annotate(s.Ordinal(), protocol.AnnotationPeer, fmt.Sprint(s.ID()))
 		}
 		lost := c.Server(0)
 		id := lost.ID()
 		lost.Stop()
 		lost.LoseVolume()
 		p := newPod(t, 0, api, clients(c, ""))
-		p.waits(t, api, 0, start.WaitLostVolume)
-		assert.EqualValues(t, id, start.ParseStartDecision(api.claim(0).Verdict).Peer, "tend reads from it which peer is lost")
+		p.waits(t, api, 0, protocol.WaitLostVolume)
+		assert.EqualValues(t, id, protocol.ParseStartDecision(api.claim(0).Verdict).Peer, "tend reads from it which peer is lost")
 
 		// Its replicas are dropped; the peer, without shards, makes way by itself.
 		c.Place("c", 0, 1)
 		c.Place("c", 1, 2)
 		assert.Equal(t, "--uri\n"+uri("q-0")+"\n--bootstrap\n"+uri("q-1")+"\n", p.starts(t))
-		assert.Equal(t, kube.Founding, api.claim(0).Peer, "the old id is another peer's")
+		assert.Equal(t, protocol.Founding, api.claim(0).Peer, "the old id is another peer's")
 		require.NoError(t, lost.StartWith(uri("q-0"), uri("q-1")))
 	})
 }
@@ -247,16 +247,16 @@ func TestRemovedPeer(t *testing.T) {
 		c := qdranttest.Start(t, 2, qdranttest.Options{})
 		api := newAPIServer(3)
 		for ordinal, id := range []string{"1001", "1002", "1777"} {
-			api.annotate(ordinal, kube.AnnotationPeer, id)
+			api.annotate(ordinal, protocol.AnnotationPeer, id)
 		}
-		api.annotate(2, kube.AnnotationDrained, "1777")
+		api.annotate(2, protocol.AnnotationDrained, "1777")
 		p := newPod(t, 2, api, clients(c, ""))
 		p.state(t, 1777, 4, "1001,1002,1777", uri("q-2")+"/")
 		p.file(t, "collections/c/0/replica_state.json", "{}")
 		p.file(t, "lost+found/x", "")
 
 		c.Server(1).Stop()
-		p.waits(t, api, 2, start.WaitPeers) // one peer's word is not enough, and a peer that was removed disturbs the others
+		p.waits(t, api, 2, protocol.WaitPeers) // one peer's word is not enough, and a peer that was removed disturbs the others
 		require.NoError(t, c.Server(1).Start())
 
 		assert.Equal(t, "--uri\n"+uri("q-2")+"\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t))
@@ -264,7 +264,7 @@ func TestRemovedPeer(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, entries, 2, "nothing of the old peer is left: %v", entries)
 		assert.Zero(t, api.claim(2).Drained)
-		assert.Equal(t, kube.Founding, api.claim(2).Peer)
+		assert.Equal(t, protocol.Founding, api.claim(2).Peer)
 		aside, err := filepath.Glob(filepath.Join(p.options.Storage, ".shepherd/set-aside/*-peer-1777/collections/c/0/replica_state.json"))
 		require.NoError(t, err)
 		assert.Len(t, aside, 1)
@@ -279,8 +279,8 @@ func TestRestart(t *testing.T) {
 		p := newPod(t, 1, api, clients(c, ""))
 		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", "http://q-1.q-headless.old:6335/")
 		p.file(t, ".shepherd/starts", "4\n")
-		api.annotate(1, kube.AnnotationPeer, "1002")
-		api.annotate(1, kube.AnnotationStarts, "4")
+		api.annotate(1, protocol.AnnotationPeer, "1002")
+		api.annotate(1, protocol.AnnotationStarts, "4")
 		c.Server(1).Stop()
 		assert.Equal(t, "--uri\n"+uri("q-1")+"\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t), "the address may change: a majority is there to hear of it")
 		assert.Equal(t, 5, api.claim(1).Starts)
@@ -291,9 +291,9 @@ func TestRestart(t *testing.T) {
 		assert.Equal(t, 6, api.claim(1).Starts)
 
 		p.file(t, ".shepherd/starts", "5\n") // an old copy is put back
-		p.waits(t, api, 1, start.WaitOldVolume)
+		p.waits(t, api, 1, protocol.WaitOldVolume)
 		p.file(t, ".shepherd/starts", "")
-		p.waits(t, api, 1, start.WaitUnreadable)
+		p.waits(t, api, 1, protocol.WaitUnreadable)
 	})
 }
 
@@ -308,8 +308,8 @@ func TestVolumeThatCannotBeWritten(t *testing.T) {
 		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", uri("q-1"))
 		p.file(t, ".shepherd/starts", "4\n")
 		p.full(t)
-		api.annotate(1, kube.AnnotationPeer, "1002")
-		api.annotate(1, kube.AnnotationStarts, "4")
+		api.annotate(1, protocol.AnnotationPeer, "1002")
+		api.annotate(1, protocol.AnnotationStarts, "4")
 		c.Server(1).Stop()
 		assert.Contains(t, p.starts(t), uri("q-1"))
 		assert.Equal(t, 4, api.claim(1).Starts, "the claim must not be ahead of its volume")
@@ -323,11 +323,11 @@ func TestVolumeThatCannotBeWritten(t *testing.T) {
 		c := qdranttest.Start(t, 2, qdranttest.Options{})
 		api := newAPIServer(3)
 		for _, s := range c.Servers() {
-			api.annotate(s.Ordinal(), kube.AnnotationPeer, fmt.Sprint(s.ID()))
+			api.annotate(s.Ordinal(), protocol.AnnotationPeer, fmt.Sprint(s.ID()))
 		}
 		p := newPod(t, 2, api, clients(c, ""))
 		p.full(t)
-		p.waits(t, api, 2, start.WaitUnwritable)
+		p.waits(t, api, 2, protocol.WaitUnwritable)
 		assert.Contains(t, api.claim(2).Verdict, "the volume is full")
 	})
 	inBubble(t, "own state on a volume that fails", func(t *testing.T) {
@@ -336,9 +336,9 @@ func TestVolumeThatCannotBeWritten(t *testing.T) {
 		p := newPod(t, 1, api, clients(c, ""))
 		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", uri("q-1"))
 		p.file(t, ".shepherd/starts.new/x", "")
-		api.annotate(1, kube.AnnotationPeer, "1002")
+		api.annotate(1, protocol.AnnotationPeer, "1002")
 		c.Server(1).Stop()
-		p.waits(t, api, 1, start.WaitUnwritable)
+		p.waits(t, api, 1, protocol.WaitUnwritable)
 		assert.Contains(t, api.claim(1).Verdict, "the volume cannot be written: writing starts to the volume")
 	})
 }
@@ -359,8 +359,8 @@ func TestUnmarkedState(t *testing.T) {
 		p.state(t, 1002, 4, "1001,1002,1003", uri("q-1"))
 		p.starts(t)
 		assert.False(t, api.claim(1).Marked(), "a release without marks gets its first one from a peer that is seen alive")
-		api.annotate(0, kube.AnnotationPeer, "1001")
-		p.waits(t, api, 1, start.WaitOldVolume)
+		api.annotate(0, protocol.AnnotationPeer, "1001")
+		p.waits(t, api, 1, protocol.WaitOldVolume)
 	})
 }
 
@@ -371,7 +371,7 @@ func TestUnreadableStateIsNotNoState(t *testing.T) {
 			api := newAPIServer(1)
 			p := newPod(t, 0, api, nobody(t))
 			p.file(t, "raft_state.json", text)
-			p.waits(t, api, 0, start.WaitUnreadable)
+			p.waits(t, api, 0, protocol.WaitUnreadable)
 		})
 	}
 }
@@ -383,7 +383,7 @@ func TestWrongKeyIsNotNobody(t *testing.T) {
 		c.Server(0).Stop()
 		api := newAPIServer(2)
 		p := newPod(t, 0, api, clients(c, "wrong"))
-		p.waits(t, api, 0, start.WaitPeers)
+		p.waits(t, api, 0, protocol.WaitPeers)
 		assert.Contains(t, api.claim(0).Verdict, "q-1: reading the cluster")
 	})
 }
@@ -398,7 +398,7 @@ func TestTwoClusters(t *testing.T) {
 		require.NoError(t, second.StartWith(uri("q-1"), ""))
 		api := newAPIServer(3)
 		p := newPod(t, 2, api, clients(c, ""))
-		p.waits(t, api, 2, start.WaitPeers)
+		p.waits(t, api, 2, protocol.WaitPeers)
 	})
 }
 
@@ -425,8 +425,8 @@ func TestWithoutAPIServer(t *testing.T) {
 		api := newAPIServer(3)
 		p := newPod(t, 0, api, nobody(t))
 		p.state(t, 5, 1, "5", uri("q-0"))
-		api.annotate(0, kube.AnnotationPeer, "5")
-		api.annotate(0, kube.AnnotationStarts, "9")
+		api.annotate(0, protocol.AnnotationPeer, "5")
+		api.annotate(0, protocol.AnnotationStarts, "9")
 		api.failing = 2 // only the own claim can be read
 		p.neverStarts(t)
 		assert.Contains(t, p.log.String(), "the volume may be an old copy")
@@ -437,12 +437,12 @@ func TestWithoutAPIServer(t *testing.T) {
 		p := newPod(t, 2, api, nobody(t))
 		p.options.ReplicasLimit, p.options.Interval, p.options.APIWait = 100, time.Second, 2*time.Minute
 		p.state(t, 1003, 4, "1001,1002,1003", uri("q-2"))
-		api.annotate(2, kube.AnnotationPeer, "1003")
-		api.annotate(2, kube.AnnotationStarts, "9")
+		api.annotate(2, protocol.AnnotationPeer, "1003")
+		api.annotate(2, protocol.AnnotationStarts, "9")
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
 		require.ErrorIs(t, start.Run(ctx, p.options), context.DeadlineExceeded)
-		assert.Equal(t, start.WaitOldVolume, api.verdict(2))
+		assert.Equal(t, protocol.WaitOldVolume, api.verdict(2))
 	})
 	inBubble(t, "own state starts though nothing can be written", func(t *testing.T) {
 		api := newAPIServer(1)
@@ -473,16 +473,16 @@ func TestAnswersOfTheAPIServerThatAreNone(t *testing.T) {
 	})
 	inBubble(t, "an annotation that makes no sense is waited on, and said on the claim", func(t *testing.T) {
 		api := newAPIServer(1)
-		api.annotate(0, kube.AnnotationPeer, garbage)
+		api.annotate(0, protocol.AnnotationPeer, garbage)
 		p := newPod(t, 0, api, nobody(t))
 		p.state(t, 5, 1, "5", uri("q-0"))
-		p.waits(t, api, 0, start.WaitUnreadable)
+		p.waits(t, api, 0, protocol.WaitUnreadable)
 		assert.Contains(t, api.claim(0).Verdict, "which is not a peer id")
 	})
 	inBubble(t, "one of another's is no matter of a peer whose own is in order", func(t *testing.T) {
 		api := newAPIServer(2)
-		api.annotate(0, kube.AnnotationPeer, "5")
-		api.annotate(1, kube.AnnotationPeer, garbage)
+		api.annotate(0, protocol.AnnotationPeer, "5")
+		api.annotate(1, protocol.AnnotationPeer, garbage)
 		p := newPod(t, 0, api, nobody(t))
 		p.state(t, 5, 1, "5", uri("q-0"))
 		p.starts(t)
@@ -496,7 +496,7 @@ func TestALongWaitAsksLess(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		api := newAPIServer(3)
-		api.annotate(0, kube.AnnotationPeer, "1001")
+		api.annotate(0, protocol.AnnotationPeer, "1001")
 		p := newPod(t, 2, api, nobody(t))
 		p.options.Interval, p.options.APIWait, p.options.JoinWait = time.Second, time.Minute, time.Minute
 		ctx, cancel := context.WithCancel(t.Context())
@@ -526,7 +526,7 @@ func TestALongWaitAsksLess(t *testing.T) {
 		assert.InDelta(t, 60, own, 1, "then every ten seconds")
 		assert.LessOrEqual(t, others, 4*20, "and the claims of others every thirty")
 		// Something changes: then it is looked at closely again.
-		api.annotate(2, kube.AnnotationPeer, "1003")
+		api.annotate(2, protocol.AnnotationPeer, "1003")
 		asked(10 * time.Second)
 		own, _ = asked(5 * time.Second)
 		assert.InDelta(t, 5, own, 1)
@@ -544,16 +544,16 @@ func TestNothingIsFoundedOnOldNews(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		api := newAPIServer(2)
-		api.annotate(0, kube.AnnotationPeer, "1001")
+		api.annotate(0, protocol.AnnotationPeer, "1001")
 		p := newPod(t, 0, api, nobody(t))
 		p.options.Interval, p.options.Confirm = 20*time.Millisecond, 1
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- start.Run(ctx, p.options) }()
-		eventually(t, "another verdict", func() bool { return api.verdict(0) == start.WaitEmptied })
-		api.annotate(1, kube.AnnotationPeer, "1002")
+		eventually(t, "another verdict", func() bool { return api.verdict(0) == protocol.WaitEmptied })
+		api.annotate(1, protocol.AnnotationPeer, "1002")
 		api.unmark(0)
-		eventually(t, "another verdict", func() bool { return api.verdict(0) == start.WaitPeers })
+		eventually(t, "another verdict", func() bool { return api.verdict(0) == protocol.WaitPeers })
 		cancel()
 		require.ErrorIs(t, <-ended, context.Canceled)
 	})

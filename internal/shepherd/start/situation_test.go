@@ -10,6 +10,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -61,24 +62,24 @@ func TestReturningPeers(t *testing.T) {
 		known    []int // that the state on the volume knows
 		claims   []kube.Claim
 		others   lists
-		want     Verdict
+		want     protocol.Verdict
 	}{
-		{name: "3 to 1 to 3, drained, pod 1", ordinal: 1, replicas: 3, drained: true, known: []int{0, 1}, claims: marked(0, 2), others: lists{0: {0}}, want: SetAside},
-		{name: "3 to 1 to 3, drained, pod 2", ordinal: 2, replicas: 3, drained: true, known: []int{0, 1, 2}, claims: marked(0, 1), others: lists{0: {0}}, want: SetAside},
-		{name: "3 to 1 to 3, the mark was never made", ordinal: 2, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 1), others: lists{0: {0}}, want: SetAside},
-		{name: "3 to 1 to 3, another peer that was removed runs and does not know of it", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), others: lists{0: {0}, 1: {0, 1}}, want: SetAside},
-		{name: "5 to 3 to 5", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}, 2: {0, 1, 2}}, want: SetAside},
-		{name: "5 to 3 to 5, one is down", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}, 2: {0, 1, 2}}, want: SetAside},
-		{name: "5 to 3 to 5, most are down", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}}, want: WaitPeers},
-		{name: "a member that lags behind still lists it", ordinal: 3, replicas: 4, claims: marked(0, 1, 2), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}, 2: {0, 1, 2, 3}}, want: SetAside},
-		{name: "drained, nobody answers", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), want: WaitPeers},
-		{name: "a restart", ordinal: 2, replicas: 3, claims: marked(0, 1), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}}, want: Start},
-		{name: "a restart, one answers", ordinal: 2, replicas: 3, claims: marked(0, 1), others: lists{0: {0, 1, 2}}, want: Start},
-		{name: "drained, and made a member again by hand", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}}, want: Start},
+		{name: "3 to 1 to 3, drained, pod 1", ordinal: 1, replicas: 3, drained: true, known: []int{0, 1}, claims: marked(0, 2), others: lists{0: {0}}, want: protocol.SetAside},
+		{name: "3 to 1 to 3, drained, pod 2", ordinal: 2, replicas: 3, drained: true, known: []int{0, 1, 2}, claims: marked(0, 1), others: lists{0: {0}}, want: protocol.SetAside},
+		{name: "3 to 1 to 3, the mark was never made", ordinal: 2, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 1), others: lists{0: {0}}, want: protocol.SetAside},
+		{name: "3 to 1 to 3, another peer that was removed runs and does not know of it", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), others: lists{0: {0}, 1: {0, 1}}, want: protocol.SetAside},
+		{name: "5 to 3 to 5", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}, 2: {0, 1, 2}}, want: protocol.SetAside},
+		{name: "5 to 3 to 5, one is down", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}, 2: {0, 1, 2}}, want: protocol.SetAside},
+		{name: "5 to 3 to 5, most are down", ordinal: 4, replicas: 5, drained: true, claims: marked(0, 1, 2, 3), others: lists{0: {0, 1, 2}}, want: protocol.WaitPeers},
+		{name: "a member that lags behind still lists it", ordinal: 3, replicas: 4, claims: marked(0, 1, 2), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}, 2: {0, 1, 2, 3}}, want: protocol.SetAside},
+		{name: "drained, nobody answers", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), want: protocol.WaitPeers},
+		{name: "a restart", ordinal: 2, replicas: 3, claims: marked(0, 1), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}}, want: protocol.Start},
+		{name: "a restart, one answers", ordinal: 2, replicas: 3, claims: marked(0, 1), others: lists{0: {0, 1, 2}}, want: protocol.Start},
+		{name: "drained, and made a member again by hand", ordinal: 2, replicas: 3, drained: true, claims: marked(0, 1), others: lists{0: {0, 1, 2}, 1: {0, 1, 2}}, want: protocol.Start},
 		// Pod 7 stands for a peer that nobody knows: somebody emptied the volume of pod 0 and ran a server on it by
 		// hand.
-		{name: "a second cluster removes nobody from the first", ordinal: 1, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 2), others: lists{7: {7}}, want: Start},
-		{name: "all the others were replaced since", ordinal: 1, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 7), others: lists{7: {7}}, want: SetAside},
+		{name: "a second cluster removes nobody from the first", ordinal: 1, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 2), others: lists{7: {7}}, want: protocol.Start},
+		{name: "all the others were replaced since", ordinal: 1, replicas: 3, known: []int{0, 1, 2}, claims: marked(0, 7), others: lists{7: {7}}, want: protocol.SetAside},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -102,9 +103,9 @@ func TestReturningPeers(t *testing.T) {
 func TestAnUnreadableClaimOfAnotherMayBeMarked(t *testing.T) {
 	t.Parallel()
 	f := Facts{Unreadable: []error{errors.New("no peer id")}}
-	assert.Equal(t, WaitPeers, Decide(Assess(f)).Verdict, "nothing is founded")
+	assert.Equal(t, protocol.WaitPeers, Decide(Assess(f)).Verdict, "nothing is founded")
 	f.Volume.State = State{Exists: true, Peer: own}
-	assert.Equal(t, WaitOldVolume, Decide(Assess(f)).Verdict)
+	assert.Equal(t, protocol.WaitOldVolume, Decide(Assess(f)).Verdict)
 	f.Claims = []kube.Claim{{Peer: own}}
-	assert.Equal(t, Start, Decide(Assess(f)).Verdict, "it is no matter of a peer whose own claim is in order")
+	assert.Equal(t, protocol.Start, Decide(Assess(f)).Verdict, "it is no matter of a peer whose own claim is in order")
 }

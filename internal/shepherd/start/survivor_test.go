@@ -12,7 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
@@ -24,9 +24,9 @@ func TestSurvivor(t *testing.T) {
 		api := newAPIServer(3)
 		p := newPod(t, 1, api, clients(c, ""))
 		p.state(t, clusterapi.PeerID(c.Server(1).ID()), 4, "1001,1002,1003", uri("q-1"))
-		api.annotate(1, kube.AnnotationPeer, "1002")
-		decision := kube.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}
-		api.annotate(1, kube.AnnotationSurvivor, decision.String())
+		api.annotate(1, protocol.AnnotationPeer, "1002")
+		decision := protocol.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}
+		api.annotate(1, protocol.AnnotationSurvivor, decision.String())
 		for _, s := range c.Servers() {
 			s.Stop()
 		}
@@ -37,13 +37,13 @@ func TestSurvivor(t *testing.T) {
 		arguments, err := os.ReadFile(once)
 		require.NoError(t, err)
 		assert.Equal(t, "--reinit\n--uri\n"+uri("q-1")+"\n", string(arguments))
-		assert.Equal(t, "7", api.annotation(1, kube.AnnotationSurvived))
+		assert.Equal(t, "7", api.annotation(1, protocol.AnnotationSurvived))
 
 		assert.Equal(t, plain, p.starts(t), "so does the next pod")
 		assert.NoFileExists(t, once)
 
 		decision.Asked = 8
-		api.annotate(1, kube.AnnotationSurvivor, decision.String())
+		api.annotate(1, protocol.AnnotationSurvivor, decision.String())
 		p.starts(t)
 		assert.FileExists(t, once, "another decision")
 	})
@@ -58,12 +58,12 @@ func TestAPeerThatWasGivenUp(t *testing.T) {
 		api := newAPIServer(3)
 		p := newPod(t, 2, api, clients(c, ""))
 		p.state(t, clusterapi.PeerID(c.Server(2).ID()), 4, "1001,1002,1003", uri("q-2"))
-		api.annotate(2, kube.AnnotationPeer, "1003")
-		api.annotate(1, kube.AnnotationPeer, "1002")
-		api.annotate(1, kube.AnnotationSurvivor, kube.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
+		api.annotate(2, protocol.AnnotationPeer, "1003")
+		api.annotate(1, protocol.AnnotationPeer, "1002")
+		api.annotate(1, protocol.AnnotationSurvivor, protocol.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
 		c.Server(2).Stop()
 		c.Server(0).Stop()
-		p.waits(t, api, 2, start.WaitSurvivor)
+		p.waits(t, api, 2, protocol.WaitSurvivor)
 	})
 }
 
@@ -76,8 +76,8 @@ func TestADecisionThatIsInterrupted(t *testing.T) {
 		p := newPod(t, 1, api, nobody(t))
 		p.options.APIWait = time.Minute
 		p.state(t, 1002, 4, "1001,1002,1003", uri("q-1"))
-		api.annotate(1, kube.AnnotationPeer, "1002")
-		api.annotate(1, kube.AnnotationSurvivor, kube.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
+		api.annotate(1, protocol.AnnotationPeer, "1002")
+		api.annotate(1, protocol.AnnotationSurvivor, protocol.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
 		return api, p
 	}
 	inBubble(t, "the API server refuses a write", func(t *testing.T) {
@@ -109,16 +109,16 @@ func TestAnObsoleteDecision(t *testing.T) {
 		c := qdranttest.Start(t, 3, qdranttest.Options{})
 		api := newAPIServer(3)
 		for i, id := range []string{"1001", "1002", "1003"} {
-			api.annotate(i, kube.AnnotationPeer, id)
+			api.annotate(i, protocol.AnnotationPeer, id)
 		}
-		api.annotate(1, kube.AnnotationSurvivor, kube.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
+		api.annotate(1, protocol.AnnotationSurvivor, protocol.Survivor{Asked: 7, Peer: 1002, Lost: "1001,1003"}.String())
 		p := newPod(t, 2, api, clients(c, ""))
 		p.state(t, 1003, 4, "1001,1002,1003", uri("q-2"))
 		c.Server(2).Stop()
 		p.starts(t)
 
 		c.Server(0).Stop()
-		p.waits(t, api, 2, start.WaitSurvivor)
-		assert.Contains(t, api.claim(2).Verdict, "remove the annotation "+kube.AnnotationSurvivor)
+		p.waits(t, api, 2, protocol.WaitSurvivor)
+		assert.Contains(t, api.claim(2).Verdict, "remove the annotation "+protocol.AnnotationSurvivor)
 	})
 }

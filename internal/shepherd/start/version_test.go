@@ -13,7 +13,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
@@ -48,10 +48,10 @@ func TestVersions(t *testing.T) {
 			cluster := qdranttest.Start(t, 3, qdranttest.Options{Version: c.others})
 			api := newAPIServer(3)
 			for _, s := range cluster.Servers() {
-				api.annotate(s.Ordinal(), kube.AnnotationPeer, fmt.Sprint(s.ID()))
+				api.annotate(s.Ordinal(), protocol.AnnotationPeer, fmt.Sprint(s.ID()))
 			}
 			for ordinal, version := range c.marks {
-				api.annotate(ordinal, kube.AnnotationVersion, version)
+				api.annotate(ordinal, protocol.AnnotationVersion, version)
 			}
 			p := newPod(t, 2, api, clients(cluster, ""))
 			p.options.Server = c.server
@@ -61,7 +61,7 @@ func TestVersions(t *testing.T) {
 				assert.Contains(t, p.starts(t), uri("q-2"))
 				return
 			}
-			p.waits(t, api, 2, start.WaitVersion)
+			p.waits(t, api, 2, protocol.WaitVersion)
 			assert.Contains(t, api.claim(2).Verdict, c.why)
 		})
 	}
@@ -73,19 +73,19 @@ func TestAnOlderServerOnPurpose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := newAPIServer(3)
 		for ordinal := range 3 {
-			api.annotate(ordinal, kube.AnnotationPeer, fmt.Sprint(1001+ordinal))
-			api.annotate(ordinal, kube.AnnotationVersion, "1.19")
+			api.annotate(ordinal, protocol.AnnotationPeer, fmt.Sprint(1001+ordinal))
+			api.annotate(ordinal, protocol.AnnotationVersion, "1.19")
 		}
 		// A peer that was drained has left its claim, and nobody uses its data.
-		api.annotate(4, kube.AnnotationPeer, "1005")
-		api.annotate(4, kube.AnnotationDrained, "1005")
-		api.annotate(4, kube.AnnotationVersion, "1.19")
+		api.annotate(4, protocol.AnnotationPeer, "1005")
+		api.annotate(4, protocol.AnnotationDrained, "1005")
+		api.annotate(4, protocol.AnnotationVersion, "1.19")
 		p := newPod(t, 1, api, nobody(t))
 		p.options.Server = "1.18.3"
 		p.state(t, 1002, 4, "1001,1002,1003", uri("q-1"))
-		p.waits(t, api, 1, start.WaitVersion)
+		p.waits(t, api, 1, protocol.WaitVersion)
 		for ordinal := range 3 {
-			api.annotate(ordinal, kube.AnnotationVersion, "")
+			api.annotate(ordinal, protocol.AnnotationVersion, "")
 		}
 		assert.Contains(t, p.starts(t), uri("q-1"))
 	})
@@ -107,7 +107,7 @@ func TestWithoutAKey(t *testing.T) {
 		defer cancel()
 		ended := make(chan error, 1)
 		go func() { ended <- start.Run(ctx, p.options) }()
-		eventually(t, "it waits", func() bool { return api.verdict(0) == start.WaitKey })
+		eventually(t, "it waits", func() bool { return api.verdict(0) == protocol.WaitKey })
 		assert.Contains(t, api.claim(0).Verdict, "there is no API key (/qdrant/keys/api-key is empty)")
 		written.Store(true)
 		require.NoError(t, <-ended, "it founds the cluster when there is a key")

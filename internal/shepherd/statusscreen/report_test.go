@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -164,12 +165,12 @@ func TestStatusOfADrain(t *testing.T) {
 		}, "draining 2 replicas of 1.5 GiB: blocked (copy-away)"},
 		{"paused", func(f *tend.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
 		{"the peers are empty", func(_ *tend.Snapshot, p *topology.ClusterState) { p.Collections = nil }, ""},
-		{"no peer leaves", func(f *tend.Snapshot, _ *topology.ClusterState) { f.Scale = tend.ScaleRequest{} }, ""},
+		{"no peer leaves", func(f *tend.Snapshot, _ *topology.ClusterState) { f.Scale = protocol.ScaleRequest{} }, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			f, p := settled(5)
-			f.Scale = tend.ScaleRequest{From: 5, To: 3}
+			f.Scale = protocol.ScaleRequest{From: 5, To: 3}
 			p.Collections = []topology.Collection{collection("words", 2, []int{0, 3}, []int{1, 4})}
 			for _, s := range p.Collections[0].Shards {
 				s.Replicas[0].Bytes, s.Replicas[1].Bytes = 750*mib, 750*mib

@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
@@ -98,7 +99,9 @@ func TestTheWalkReportsAndDoesNotRepair(t *testing.T) {
 	b.options.Compare.RequestsPerMinute = 600
 	b.run(b.options)
 	b.await("the metric", func() bool { return b.metric("differing_points", "busy", "0") == busytest.Deleted })
-	b.await("the guard", func() bool { return strings.Contains(b.kept(KeyReason), "the replicas of shard busy/0 differ") })
+	b.await("the guard", func() bool {
+		return strings.Contains(b.kept(protocol.KeyReason), "the replicas of shard busy/0 differ")
+	})
 	assert.Equal(t, busytest.Written, b.points(0))
 	replicate(clusterapi.StreamRecords)
 	b.await("the end of the difference", func() bool { return b.kept(consistency.Key) == "" })

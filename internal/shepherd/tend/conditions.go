@@ -8,6 +8,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -87,7 +88,7 @@ func wholeOf(f Snapshot, p topology.ClusterState, w plan.Goal) condition {
 			}
 		}
 	}
-	return condition{kind: conditionWhole, text: fmt.Sprint(releaseOf(f).text, joined, silent, sorted(w.Leaving), sorted(w.Lost), sorted(w.Targets), ShardNames(f.GivenUp))}
+	return condition{kind: conditionWhole, text: fmt.Sprint(releaseOf(f).text, joined, silent, sorted(w.Leaving), sorted(w.Lost), sorted(w.Targets), protocol.ShardNames(f.GivenUp))}
 }
 
 func sorted(set map[clusterapi.PeerID]bool) []clusterapi.PeerID { return slices.Sorted(maps.Keys(set)) }

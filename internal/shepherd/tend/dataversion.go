@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -24,7 +24,7 @@ func markVersions(f Snapshot, p topology.ClusterState) []Task {
 			continue
 		}
 		list = append(list, Task{
-			Annotate: map[string]*string{kube.AnnotationVersion: new(version.String())}, Ordinal: claim.Ordinal,
+			Annotate: map[string]*string{protocol.AnnotationVersion: new(version.String())}, Ordinal: claim.Ordinal,
 			Text: fmt.Sprintf("marking claim %s with Qdrant %s, which all servers run: from now on, no older server starts on it", claim.Name, version),
 		})
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 )
 
@@ -73,7 +73,7 @@ func TestVersionMarks(t *testing.T) {
 				if got == nil {
 					got = map[int]string{}
 				}
-				got[task.Ordinal] = *task.Annotate[kube.AnnotationVersion]
+				got[task.Ordinal] = *task.Annotate[protocol.AnnotationVersion]
 				assert.False(t, task.marks(), "not while shepherd is paused: a person may have removed the mark")
 			}
 			assert.Equal(t, c.want, got)

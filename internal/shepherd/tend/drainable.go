@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -115,7 +116,7 @@ func TransferTime(bytes int64, speed float64) time.Duration {
 // possible reports whether the pods above the number could be drained: the others have room for their shards, and the
 // cluster keeps its quorum.
 func possible(f Snapshot, p topology.ClusterState, s Settings, pods int) bool {
-	f.StatefulSet.Replicas, f.Scale, f.DesiredReplicas = pods, ScaleRequest{}, 0
+	f.StatefulSet.Replicas, f.Scale, f.DesiredReplicas = pods, protocol.ScaleRequest{}, 0
 	d := Next(f, p, s)
 	return d.Held == "" && len(d.Plan.Blocked) == 0
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -74,11 +75,11 @@ func TestTheGuardsConfigMapIsCorrected(t *testing.T) {
 		w.cluster.Place("c", 0, 0, 1)
 		w.cluster.SetState("c", 0, 1, "Dead")
 		w.run(w.options())
-		w.eventually("it is written", func() bool { return w.kept(KeyWhole) == "false" })
-		w.edit(func() { w.state[KeyWhole] = "true" })
-		w.eventually("it is corrected", func() bool { return w.kept(KeyWhole) == "false" })
+		w.eventually("it is written", func() bool { return w.kept(protocol.KeyWhole) == "false" })
+		w.edit(func() { w.state[protocol.KeyWhole] = "true" })
+		w.eventually("it is corrected", func() bool { return w.kept(protocol.KeyWhole) == "false" })
 		w.edit(func() { clear(w.state) })
-		w.eventually("it is written again", func() bool { return w.kept(KeyWhole) == "false" && w.kept(KeyMinReplicas) != "" })
+		w.eventually("it is written again", func() bool { return w.kept(protocol.KeyWhole) == "false" && w.kept(protocol.KeyMinReplicas) != "" })
 	})
 }
 
@@ -89,19 +90,19 @@ func TestTheGuardIsLoosenedSlowly(t *testing.T) {
 	l, err := newLoop(w.options())
 	assert.NoError(t, err)
 	l.snapshot.StatefulSet = kube.StatefulSet{Replicas: 5}
-	tell := func(g Guard) string {
+	tell := func(g protocol.Guard) string {
 		l.snapshot.State, _ = w.State(t.Context())
 		l.reconcileGuard(t.Context(), g, time.Now())
-		return w.kept(KeyWhole) + " " + w.kept(KeyDrainable)
+		return w.kept(protocol.KeyWhole) + " " + w.kept(protocol.KeyDrainable)
 	}
-	assert.Equal(t, "false 5", tell(Guard{MinReplicas: 1, Drainable: 3}))
-	assert.Equal(t, "false 5", tell(Guard{MinReplicas: 1, Drainable: 3}))
-	assert.Equal(t, "false 3", tell(Guard{MinReplicas: 1, Drainable: 3}))
-	assert.Equal(t, "false 4", tell(Guard{MinReplicas: 1, Drainable: 4}))
-	assert.Equal(t, "false 4", tell(Guard{MinReplicas: 1, Drainable: 2, Whole: true}), "it is not whole for long enough")
-	assert.Equal(t, "false 4", tell(Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
-	assert.Equal(t, "true 2", tell(Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
-	assert.Equal(t, "false ", tell(Guard{MinReplicas: 1}))
+	assert.Equal(t, "false 5", tell(protocol.Guard{MinReplicas: 1, Drainable: 3}))
+	assert.Equal(t, "false 5", tell(protocol.Guard{MinReplicas: 1, Drainable: 3}))
+	assert.Equal(t, "false 3", tell(protocol.Guard{MinReplicas: 1, Drainable: 3}))
+	assert.Equal(t, "false 4", tell(protocol.Guard{MinReplicas: 1, Drainable: 4}))
+	assert.Equal(t, "false 4", tell(protocol.Guard{MinReplicas: 1, Drainable: 2, Whole: true}), "it is not whole for long enough")
+	assert.Equal(t, "false 4", tell(protocol.Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
+	assert.Equal(t, "true 2", tell(protocol.Guard{MinReplicas: 1, Drainable: 2, Whole: true}))
+	assert.Equal(t, "false ", tell(protocol.Guard{MinReplicas: 1}))
 	l.options.Leading = func() bool { return false }
-	assert.Equal(t, "false ", tell(Guard{MinReplicas: 1, Drainable: 5}), "another process writes it")
+	assert.Equal(t, "false ", tell(protocol.Guard{MinReplicas: 1, Drainable: 5}), "another process writes it")
 }

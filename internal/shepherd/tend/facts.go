@@ -9,6 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -22,7 +23,7 @@ type Snapshot struct {
 	// Volumes are those of all claims, not only of the data claims.
 	Volumes []kube.Volume
 	// Replacement is nil unless a peer is to be replaced.
-	Replacement *Replacement
+	Replacement *protocol.Replacement
 	// Stranded may be a pod whose node is lost. NoNode says why that node could not be read.
 	Stranded Stranded
 	NoNode   string
@@ -31,7 +32,7 @@ type Snapshot struct {
 	GivenUp, Overwrite map[plan.ShardName]bool
 	Unread             []string
 	// Scale is what an operator has asked for with `shepherd scale`; zero if there is no such request.
-	Scale ScaleRequest
+	Scale protocol.ScaleRequest
 	// DesiredReplicas is the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
 	// NoWish says why the autoscaler could not be read.
 	DesiredReplicas int
@@ -96,11 +97,11 @@ func Gather(ctx context.Context, k Kubernetes, store Store, ordinals int) (Snaps
 		f.NoState = err.Error()
 	}
 	f.State = state
-	f.GivenUp, f.Unread = ParseLosses(state[KeyAcceptLoss])
-	f.Overwrite, _ = ParseLosses(state[KeyAcceptOverwrite])
-	f.Scale = ParseScale(state[KeyScale])
-	f.Replacement = ParseReplacement(state[KeyReplace])
-	f.PendingReplacements = ParsePendingReplacements(state[KeyPendingReplacements])
+	f.GivenUp, f.Unread = protocol.ParseLosses(state[protocol.KeyAcceptLoss])
+	f.Overwrite, _ = protocol.ParseLosses(state[protocol.KeyAcceptOverwrite])
+	f.Scale = protocol.ParseScale(state[protocol.KeyScale])
+	f.Replacement = protocol.ParseReplacement(state[protocol.KeyReplace])
+	f.PendingReplacements = protocol.ParsePendingReplacements(state[protocol.KeyPendingReplacements])
 	f.Comparisons = consistency.Parse(state[consistency.Key])
 	return f, nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -205,19 +206,19 @@ func (w *fixture) AnnotateClaim(_ context.Context, ordinal int, annotations map[
 	w.changes++
 	for key, value := range annotations {
 		id := clusterapi.PeerID(0)
-		if value != nil && key != kube.AnnotationVersion {
+		if value != nil && key != protocol.AnnotationVersion {
 			if _, err := fmt.Sscan(*value, &id); err != nil {
 				return err
 			}
 		}
 		switch key {
-		case kube.AnnotationPeer:
+		case protocol.AnnotationPeer:
 			claim.Peer = id
-		case kube.AnnotationDrained:
+		case protocol.AnnotationDrained:
 			claim.Drained = id
-		case kube.AnnotationRetired:
+		case protocol.AnnotationRetired:
 			claim.Retired = id
-		case kube.AnnotationVersion:
+		case protocol.AnnotationVersion:
 			claim.Version = serverversion.Parse(*value)
 		default:
 			return fmt.Errorf("annotation %s is not tend's", key)

@@ -7,7 +7,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -126,7 +126,7 @@ func (f Snapshot) VolumeLost(m topology.Member) bool {
 		return false
 	}
 	decision := verdict(claim, pod)
-	return decision.Verdict == start.WaitLostVolume && decision.Peer == m.ID
+	return decision.Verdict == protocol.WaitLostVolume && decision.Peer == m.ID
 }
 
 // replaceable reports whether a peer that lost its volume may be replaced, and returns the note for it.
@@ -153,7 +153,7 @@ func onlyCopies(f Snapshot, p topology.ClusterState, m topology.Member) []string
 			only[name] = true
 		}
 	}
-	return ShardNames(only)
+	return protocol.ShardNames(only)
 }
 
 func zones(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]string {

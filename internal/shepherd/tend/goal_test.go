@@ -3,7 +3,6 @@ package tend
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/clustertest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -42,7 +41,7 @@ func (s *scene) garble(ordinal int) {
 func (s *scene) loseVolume(ordinal int) {
 	s.Silence(ordinal)
 	s.f.Pods[ordinal].Starting, s.f.Pods[ordinal].Ready = true, false
-	s.f.Claims[ordinal].Verdict = start.StartDecision{Verdict: start.WaitLostVolume, Peer: clusterapi.PeerID(101 + ordinal), Why: "empty"}.Annotation()
+	s.f.Claims[ordinal].Verdict = protocol.StartDecision{Verdict: protocol.WaitLostVolume, Peer: clusterapi.PeerID(101 + ordinal), Why: "empty"}.Annotation()
 }
 
 func peers(ids ...clusterapi.PeerID) map[clusterapi.PeerID]bool {
@@ -121,14 +120,14 @@ func TestGoals(t *testing.T) {
 			name: "not when it is about another peer", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
 			change: func(s *scene) {
 				s.loseVolume(1)
-				s.f.Claims[1].Verdict = start.StartDecision{Verdict: start.WaitLostVolume, Peer: 999, Why: "empty"}.Annotation()
+				s.f.Claims[1].Verdict = protocol.StartDecision{Verdict: protocol.WaitLostVolume, Peer: 999, Why: "empty"}.Annotation()
 			},
 		},
 		{
 			name: "not when the pod waits for something else", strategy: plan.None, repair: true, settings: replace, target: peers(101, 103),
 			change: func(s *scene) {
 				s.loseVolume(1)
-				s.f.Claims[1].Verdict = start.StartDecision{Verdict: start.WaitOldVolume, Peer: 102, Why: "the volume is an old copy"}.Annotation()
+				s.f.Claims[1].Verdict = protocol.StartDecision{Verdict: protocol.WaitOldVolume, Peer: 102, Why: "the volume is an old copy"}.Annotation()
 			},
 			notes: []string{"PodWaits: pod q-1 waits: the volume is an old copy"},
 		},
@@ -149,18 +148,18 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "pods that a person wants to go are drained while they run", strategy: plan.Count, repair: true, leaving: peers(103), target: peers(101, 102),
-			change: func(s *scene) { s.f.Scale = ScaleRequest{3, 2} },
+			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{3, 2} },
 			notes:  []string{"Scaling: scaling down from 3 to 2: the pods above are drained first, and run until then"},
 		},
 		{
 			name: "not if a collection needs them", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
-			change: func(s *scene) { s.f.Scale, s.Factor = ScaleRequest{3, 1}, 2 },
+			change: func(s *scene) { s.f.Scale, s.Factor = protocol.ScaleRequest{3, 1}, 2 },
 			notes: []string{"ScaleBlocked: not scaling down from 3 to 1: a collection has a replication factor of 2, which needs as many peers; " +
 				"cancel it with shepherd scale --cancel, or lower the factor"},
 		},
 		{
 			name: "nor if somebody else has changed the number of pods", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
-			change: func(s *scene) { s.f.Scale = ScaleRequest{5, 2} },
+			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{5, 2} },
 		},
 		{
 			name: "a stop that a person forces", strategy: plan.None, repair: true, target: peers(101, 103),
@@ -306,11 +305,11 @@ func TestTasks(t *testing.T) {
 		{name: "none while a claim is missing", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.Claims = s.f.Claims[:2] }},
 		{name: "none while a peer that leaves is away", change: func(s *scene) { s.f.Claims[1].Peer = 0; s.f.StatefulSet.Replicas = 2; s.Silence(2) }},
 		{
-			name: "a new mark for a known claim waits for nobody", change: func(s *scene) { s.f.Claims[0].Peer = kube.Founding; s.Silence(2) },
+			name: "a new mark for a known claim waits for nobody", change: func(s *scene) { s.f.Claims[0].Peer = protocol.Founding; s.Silence(2) },
 			want: []string{"marking claim qdrant-storage-q-0 as belonging to peer 101"},
 		},
 		{
-			name: "so is one that a founder has marked", change: func(s *scene) { s.f.Claims[0].Peer = kube.Founding },
+			name: "so is one that a founder has marked", change: func(s *scene) { s.f.Claims[0].Peer = protocol.Founding },
 			want: []string{"marking claim qdrant-storage-q-0 as belonging to peer 101"},
 		},
 		{
@@ -540,34 +539,16 @@ func TestAForcedRemovalMarksNothing(t *testing.T) {
 	assert.Contains(t, o.Notes, Note{Reason: Blocked, Subject: "0 no-source", Text: "shard c/0 has 0 of 2 copies, and none is Active on a peer that answers", Warning: true, Count: 1})
 }
 
-func TestLosses(t *testing.T) {
-	t.Parallel()
-	shards, unread := ParseLosses(" c/0 \n\na/b/12\nc\n/3\nc/-1\nc/x\n")
-	assert.Equal(t, map[plan.ShardName]bool{{Collection: "c"}: true, {Collection: "a/b", Shard: 12}: true}, shards)
-	assert.Equal(t, []string{"c", "/3", "c/-1", "c/x"}, unread)
-	assert.Equal(t, "c\nother/1\n", WithoutLosses("c/0\nc\nother/1\n", map[plan.ShardName]bool{{Collection: "c"}: true}))
-	rapid.Check(t, func(t *rapid.T) {
-		shards := rapid.MapOf(rapid.Custom(func(t *rapid.T) plan.ShardName {
-			return plan.ShardName{
-				Collection: rapid.StringMatching(`[a-z/.-]{1,8}`).Draw(t, "collection"), Shard: clusterapi.ShardID(rapid.Uint32().Draw(t, "shard")),
-			}
-		}), rapid.Just(true)).Draw(t, "shards")
-		again, unread := ParseLosses(strings.Join(ShardNames(shards), "\n"))
-		assert.Equal(t, shards, again)
-		assert.Empty(t, unread)
-	})
-}
-
 func TestGuarding(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	assert.Equal(t, Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
 	s.Factor = 1
-	assert.Equal(t, Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
 	s.Silence(1)
-	assert.Equal(t, Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.State(), Settings{}))
 	s = wellScene(3)
 	s.Silence(1)
 	s.Silence(2)
@@ -576,15 +557,15 @@ func TestGuarding(t *testing.T) {
 	assert.Contains(t, guard.Reason, "the cluster cannot decide: ")
 	s = wellScene(3)
 	s.garble(1)
-	unknown := Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0, ""}
+	unknown := protocol.Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0, ""}
 	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}))
 	s.f.StatefulSet.Replicas = 1
 	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}), "its pod leaves")
 	s.f.Pods = s.f.Pods[:1]
 	assert.True(t, Guarding(s.f, s.State(), Settings{}).Whole, "no pod has it")
-	data := map[string]string{KeyMinReplicas: "2", KeyDrainable: "2"}
-	closedGuard(Guard{}, errors.New("so it is")).Write(data)
-	assert.Equal(t, map[string]string{KeyMinReplicas: "2", KeyWhole: "false", KeyReason: "shepherd cannot read the release: so it is"}, data)
+	data := map[string]string{protocol.KeyMinReplicas: "2", protocol.KeyDrainable: "2"}
+	closedGuard(protocol.Guard{}, errors.New("so it is")).Write(data)
+	assert.Equal(t, map[string]string{protocol.KeyMinReplicas: "2", protocol.KeyWhole: "false", protocol.KeyReason: "shepherd cannot read the release: so it is"}, data)
 }
 
 func TestBackoff(t *testing.T) {

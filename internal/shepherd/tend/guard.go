@@ -4,27 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
-
-// Guard holds what the admission policies check when the StatefulSet is scaled down, and when tend deletes a claim.
-type Guard struct {
-	// MinReplicas is the smallest number of peers that satisfies the replication factor of each collection.
-	MinReplicas int
-	Whole       bool
-	// Reason is a sentence for the refusal.
-	Reason string
-	// Drainable is the smallest number of pods to which the StatefulSet may be scaled now: see drainable. It is 0 if
-	// that is unknown.
-	Drainable int
-	// Deletable has the UIDs of the claims that tend may delete now, separated by spaces.
-	Deletable string
-}
 
 // reasonLimit keeps the sentence readable in the answer to a kubectl command.
 const reasonLimit = 3
@@ -42,9 +28,9 @@ func MinReplicas(p topology.ClusterState) (least int, greediest string) {
 }
 
 // Guarding derives the limits for scaling down from the snapshot and a cluster state.
-func Guarding(f Snapshot, p topology.ClusterState, s Settings) Guard {
+func Guarding(f Snapshot, p topology.ClusterState, s Settings) protocol.Guard {
 	least, greediest := MinReplicas(p)
-	g := Guard{MinReplicas: least}
+	g := protocol.Guard{MinReplicas: least}
 	if ok, why := p.Quorum(); !ok {
 		g.Reason = "the cluster cannot decide: " + why
 		return g
@@ -81,37 +67,8 @@ func Guarding(f Snapshot, p topology.ClusterState, s Settings) Guard {
 
 // closedGuard is the guard while the release cannot be read. What was last known of it may no longer be true, except the
 // smallest number of replicas, which only a change of a collection changes.
-func closedGuard(g Guard, err error) Guard {
-	return Guard{MinReplicas: g.MinReplicas, Reason: "shepherd cannot read the release: " + err.Error()}
-}
-
-// Write changes the keys of the guard. Before the first cluster state, no number of replicas is known, and the last one
-// stays.
-func (g Guard) Write(data map[string]string) {
-	data[KeyWhole], data[KeyReason] = strconv.FormatBool(g.Whole), g.Reason
-	if g.MinReplicas > 0 {
-		data[KeyMinReplicas] = strconv.Itoa(g.MinReplicas)
-	}
-	delete(data, KeyDrainable)
-	if g.Drainable > 0 {
-		data[KeyDrainable] = strconv.Itoa(g.Drainable)
-	}
-	delete(data, KeyDeletable)
-	if g.Deletable != "" {
-		data[KeyDeletable] = g.Deletable
-	}
-}
-
-// Written reports whether the data has the values of the guard, apart from the sentence, and whether it has that too.
-func (g Guard) Written(data map[string]string) (values, sentence bool) {
-	wanted := maps.Clone(data)
-	if wanted == nil {
-		return false, false
-	}
-	g.Write(wanted)
-	sentence = wanted[KeyReason] == data[KeyReason]
-	wanted[KeyReason] = data[KeyReason]
-	return maps.Equal(wanted, data), sentence
+func closedGuard(g protocol.Guard, err error) protocol.Guard {
+	return protocol.Guard{MinReplicas: g.MinReplicas, Reason: "shepherd cannot read the release: " + err.Error()}
 }
 
 // guardSentence is how often a changed sentence alone is written.
@@ -120,7 +77,7 @@ const guardSentence = 30 * time.Second
 // reconcileGuard writes the values for the guard, wherever the ConfigMap has others: somebody may have changed it, or
 // created it again. It writes at once that less is allowed, and after several observations that more is. A change of
 // the sentence alone can wait.
-func (l *loop) reconcileGuard(ctx context.Context, g Guard, now time.Time) {
+func (l *loop) reconcileGuard(ctx context.Context, g protocol.Guard, now time.Time) {
 	g, ready := l.loosened(g)
 	if !ready {
 		return
@@ -142,10 +99,10 @@ func (l *loop) reconcileGuard(ctx context.Context, g Guard, now time.Time) {
 
 // loosened returns the guard with what several observations have allowed. ready is false while all shards are whole,
 // but not for long enough: then what was written before stays.
-func (l *loop) loosened(g Guard) (confirmed Guard, ready bool) {
+func (l *loop) loosened(g protocol.Guard) (confirmed protocol.Guard, ready bool) {
 	var allowed []string
 	if g.Whole {
-		allowed = append(allowed, KeyWhole)
+		allowed = append(allowed, protocol.KeyWhole)
 	}
 	if g.Drainable > 0 {
 		for n := g.Drainable; n < l.snapshot.StatefulSet.Replicas; n++ {
@@ -153,7 +110,7 @@ func (l *loop) loosened(g Guard) (confirmed Guard, ready bool) {
 		}
 	}
 	seen := l.allows.Observe(allowed...)
-	if g.Whole && !seen[KeyWhole] {
+	if g.Whole && !seen[protocol.KeyWhole] {
 		return g, false
 	}
 	for g.Drainable > 0 && g.Drainable < l.snapshot.StatefulSet.Replicas && !seen[strconv.Itoa(g.Drainable)] {

@@ -3,25 +3,17 @@ package tend
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // unattendedPerDay is how many peers tend replaces in a day without an operator. More lost nodes have a common cause, and
 // each replacement gives up a copy that may come back.
 const unattendedPerDay = 2
-
-// UnattendedInLastDay returns the lines of KeyUnattended that are less than a day old. A line that is no time counts too.
-func UnattendedInLastDay(text string, now time.Time) []string {
-	return slices.DeleteFunc(strings.Fields(text), func(line string) bool {
-		at, err := time.Parse(time.RFC3339, line)
-		return err == nil && now.Sub(at) >= 24*time.Hour
-	})
-}
 
 // Stranded is the only pod of a peer that is not ready, with the node of its local data volume.
 type Stranded struct {
@@ -95,7 +87,7 @@ func lostNode(f Snapshot, p topology.ClusterState, s Settings) step {
 		return note(true, "it is not replaced, because %s", err)
 	case len(only) > 0:
 		return note(true, "no other peer has an Active copy of %s; bring the node back, or give the shards up with shepherd accept-loss %s", FirstNames(only, MostNames), strings.Join(only, " "))
-	case len(UnattendedInLastDay(f.State[KeyUnattended], p.At)) >= unattendedPerDay:
+	case len(protocol.UnattendedInLastDay(f.State[protocol.KeyUnattended], p.At)) >= unattendedPerDay:
 		return note(true, "%d peers were replaced without a person in the last day; replace this one with shepherd replace %s", unattendedPerDay, m.Pod)
 	}
 	r.Unattended = true

@@ -11,19 +11,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
-
-func TestMadeIsReadAsItIsWritten(t *testing.T) {
-	t.Parallel()
-	made := plan.PendingReplacements{
-		{Collection: "a/b c", Shard: 3}: {11: 12, 12: 14},
-		{Collection: "a", Shard: 0}:     {7: 8},
-	}
-	text := "a/0 7 8\na/b c/3 11 12\na/b c/3 12 14\n"
-	assert.Equal(t, text, FormatPendingReplacements(made))
-	assert.Equal(t, made, ParsePendingReplacements(text+"\nno shard 1 2\na/1 x 2\na/1 2\n"))
-}
 
 // TestCopiesThatADrainMade: a copy of the replica of a leaver that does not answer is written down before it begins,
 // and forgotten when it has taken the place of the other. If the leaver stays after all, one of the two is dropped,
@@ -38,13 +28,13 @@ func TestCopiesThatADrainMade(t *testing.T) {
 		stop = w.run(w.options())
 		w.scale(3)
 		w.eventually("the copy begins", func() bool { return len(w.cluster.Transfers()) == 1 })
-		assert.Equal(t, "c/0 1002 1004\n", w.kept(KeyPendingReplacements))
+		assert.Equal(t, "c/0 1002 1004\n", w.kept(protocol.KeyPendingReplacements))
 		return w, stop
 	}
 	inBubble(t, "and that took the place of the other are forgotten", func(t *testing.T) {
 		w, _ := begin(t)
 		w.eventually("drained", func() bool { return w.claim(3).Drained != 0 })
-		w.eventually("it is forgotten", func() bool { return w.kept(KeyPendingReplacements) == "" })
+		w.eventually("it is forgotten", func() bool { return w.kept(protocol.KeyPendingReplacements) == "" })
 		assert.True(t, w.whole("c", 1, 2, 3))
 	})
 	turnRound := func(w *fixture, stop func()) {
@@ -60,12 +50,12 @@ func TestCopiesThatADrainMade(t *testing.T) {
 		options.Registerer = nil
 		w.run(options)
 		w.eventually("two copies", func() bool { return w.whole("c", 1, 2, 4) })
-		w.eventually("it is forgotten", func() bool { return w.kept(KeyPendingReplacements) == "" })
+		w.eventually("it is forgotten", func() bool { return w.kept(protocol.KeyPendingReplacements) == "" })
 	})
 	inBubble(t, "are kept if nothing says who made them", func(t *testing.T) {
 		w, stop := begin(t)
 		turnRound(w, stop)
-		w.edit(func() { delete(w.state, KeyPendingReplacements) })
+		w.edit(func() { delete(w.state, protocol.KeyPendingReplacements) })
 		options := w.options()
 		options.Registerer = nil
 		w.run(options)
@@ -75,7 +65,7 @@ func TestCopiesThatADrainMade(t *testing.T) {
 	inBubble(t, "are dropped on request, whoever made them", func(t *testing.T) {
 		w, stop := begin(t)
 		turnRound(w, stop)
-		w.edit(func() { delete(w.state, KeyPendingReplacements) })
+		w.edit(func() { delete(w.state, protocol.KeyPendingReplacements) })
 		options := w.options()
 		options.Registerer, options.Settings.DropSurplus = nil, true
 		w.run(options)

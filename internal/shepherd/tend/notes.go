@@ -8,7 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -64,7 +64,7 @@ const (
 const slowStart = 5 * time.Minute
 
 // needOperators are the verdicts that never end by themselves.
-var needOperator = []start.Verdict{start.WaitOldVolume, start.WaitEmptied, start.WaitUnreadable, start.WaitUnwritable, start.WaitVersion, start.WaitScheme, start.WaitKey, start.WaitClone, start.WaitRestore}
+var needOperator = []protocol.Verdict{protocol.WaitOldVolume, protocol.WaitEmptied, protocol.WaitUnreadable, protocol.WaitUnwritable, protocol.WaitVersion, protocol.WaitScheme, protocol.WaitKey, protocol.WaitClone, protocol.WaitRestore}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.
 func waitingPods(f Snapshot, now time.Time) []Note {
@@ -76,7 +76,7 @@ func waitingPods(f Snapshot, now time.Time) []Note {
 		}
 		slow := now.Sub(pod.Created) >= slowStart
 		switch decision := verdict(claim, pod); {
-		case decision.Verdict == start.WaitLostVolume: // reported with its peer
+		case decision.Verdict == protocol.WaitLostVolume: // reported with its peer
 		case slices.Contains(needOperator, decision.Verdict), slow && decision.Verdict.Waits():
 			notes = append(notes, Note{
 				Reason: PodWaits, Subject: pod.Name + " " + string(decision.Verdict), Text: fmt.Sprintf("pod %s waits: %s", pod.Name, decision.Why), Warning: true,
@@ -92,11 +92,11 @@ func waitingPods(f Snapshot, now time.Time) []Note {
 
 // verdict returns the decision that the start of the pod wrote to its claim. That of an earlier pod says nothing about
 // this one, whose volume may have been restored meanwhile.
-func verdict(claim kube.Claim, pod kube.Pod) start.StartDecision {
+func verdict(claim kube.Claim, pod kube.Pod) protocol.StartDecision {
 	if claim.VerdictPod != "" && claim.VerdictPod != pod.UID {
-		return start.StartDecision{}
+		return protocol.StartDecision{}
 	}
-	return start.ParseStartDecision(claim.Verdict)
+	return protocol.ParseStartDecision(claim.Verdict)
 }
 
 // forced reports stops that an operator lets happen although they would be held.
@@ -105,7 +105,7 @@ func forced(f Snapshot) []Note {
 	for _, pod := range f.Pods {
 		if pod.Deleting && len(pod.StopNow) > 0 {
 			notes = append(notes, Note{Reason: StopForced, Text: fmt.Sprintf("the stop of pod %s is not held for %s: its annotation %s says so",
-				pod.Name, strings.Join(pod.StopNow, ", "), kube.AnnotationStopNow), Warning: true})
+				pod.Name, strings.Join(pod.StopNow, ", "), protocol.AnnotationStopNow), Warning: true})
 		}
 	}
 	return notes
@@ -119,7 +119,7 @@ func heldStops(f Snapshot, now time.Time) []Note {
 		if pod, found := f.Pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && now.Sub(held.At) < 2*time.Minute {
 			notes = append(notes, Note{Reason: StopHeld, Subject: pod.Name + " " + held.Reason, Text: fmt.Sprintf(
 				"the stop of pod %s is held for at most %s more: %s; the pod annotation %s=%s overrides that",
-				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, kube.AnnotationStopNow, held.Reason)})
+				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, protocol.AnnotationStopNow, held.Reason)})
 		}
 	}
 	return notes
@@ -171,7 +171,7 @@ func mismatches(f Snapshot, p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		claim, found := f.claim(m.Ordinal)
-		if !found || !p.Live(m.ID) || claim.Peer == 0 || claim.Peer == kube.Founding || claim.Peer == m.ID {
+		if !found || !p.Live(m.ID) || claim.Peer == 0 || claim.Peer == protocol.Founding || claim.Peer == m.ID {
 			continue
 		}
 		if p.Joined(claim.Peer) {

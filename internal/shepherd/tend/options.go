@@ -126,24 +126,6 @@ type Options struct {
 	Log       *slog.Logger
 }
 
-// Keys of the ConfigMap. The guard reads the first five. Operators write the others by commands, and tend removes what is
-// settled.
-const (
-	KeyMinReplicas = "minReplicas"
-	KeyWhole       = "whole"
-	KeyReason      = "reason"
-	KeyDrainable   = "drainable"
-	KeyDeletable   = "deletable"  // UIDs of claims, separated by spaces
-	KeyAcceptLoss  = "acceptLoss" // lines of COLLECTION/SHARD
-	// KeyAcceptOverwrite has those lines of KeyAcceptLoss of which an operator also gave up the copies that a peer could
-	// not load.
-	KeyAcceptOverwrite = "acceptOverwrite"
-	KeyScale           = "scale"   // FROM to TO: the numbers of pods before and after
-	KeyReplace         = "replace" // a Replacement
-	// KeyUnattended has the times at which tend began replacements without an operator in the last day, one a line.
-	KeyUnattended = "unattended"
-)
-
 // Defaults of Options.
 const (
 	DefaultOrdinals   = 16

@@ -21,6 +21,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
@@ -201,16 +202,16 @@ func TestARealSurvivor(t *testing.T) {
 		server.Kill()
 	}
 	own := w.claims[0]
-	own.Survivor, own.Survived = kube.Survivor{Asked: 7, Peer: own.Peer, Lost: strings.Join(lost, ",")}, true
+	own.Survivor, own.Survived = protocol.Survivor{Asked: 7, Peer: own.Peer, Lost: strings.Join(lost, ",")}, true
 	w.claims[0] = own
 	before, err := client.CollectionCluster(t.Context(), "half")
 	require.NoError(t, err)
 	for _, r := range before.Replicas {
 		if r.Peer != own.Peer {
-			w.state[KeyAcceptLoss] += fmt.Sprintf("half/%d\n", r.Shard)
+			w.state[protocol.KeyAcceptLoss] += fmt.Sprintf("half/%d\n", r.Shard)
 		}
 	}
-	require.NotEmpty(t, w.state[KeyAcceptLoss])
+	require.NotEmpty(t, w.state[protocol.KeyAcceptLoss])
 	survivor.Kill()
 	require.NoError(t, os.WriteFile(filepath.Join(survivor.Directory, once), nil, 0o600))
 	require.NoError(t, survivor.Start(t.Context()))

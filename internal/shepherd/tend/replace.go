@@ -2,7 +2,6 @@ package tend
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,60 +11,30 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Replacement is a request to replace a peer and the claims of its pod. The steps follow from the snapshot at each observation:
-//
-//  1. The peer is drained while it runs. If it does not answer, there must be proof that it does not run.
-//  2. Its data claim is marked as retired, and its pod is deleted. The sidecar holds the stop.
-//  3. The peer is removed from the cluster. Until then, a new collection could get a shard on it.
-//  4. The claims are deleted, and the pod that keeps them in use.
-//  5. The StatefulSet creates them again, and the new pod joins as a new peer.
-type Replacement struct {
-	Pod     string            `json:"pod"`
-	Ordinal int               `json:"ordinal"`
-	Peer    clusterapi.PeerID `json:"peer"`
-	// Claims are the UIDs of the claims to delete. Their successors have the same names.
-	Claims []string `json:"claims"`
-	// Unattended is true if tend has made the request, because the node of the volume is lost.
-	Unattended bool `json:"unattended,omitempty"`
-}
-
-// ParseReplacement is the inverse of String. It returns nil for any other text.
-func ParseReplacement(text string) *Replacement {
-	var r Replacement
-	if json.Unmarshal([]byte(text), &r) != nil || r.Peer <= kube.Founding || r.Ordinal < 0 {
-		return nil
-	}
-	return &r
-}
-
-func (r Replacement) String() string {
-	text, _ := json.Marshal(r) // it has only texts and numbers
-	return string(text)
-}
-
 // replacement adds the rules to a request.
-type replacement struct{ Replacement }
+type replacement struct{ protocol.Replacement }
 
 // NewReplacement returns the request to replace the peer of an ordinal. It returns an error if that is not safe now.
-func NewReplacement(f Snapshot, p topology.ClusterState, ordinal int) (Replacement, error) {
+func NewReplacement(f Snapshot, p topology.ClusterState, ordinal int) (protocol.Replacement, error) {
 	if ok, why := p.Quorum(); !ok {
-		return Replacement{}, fmt.Errorf("the cluster cannot decide: %s", why)
+		return protocol.Replacement{}, fmt.Errorf("the cluster cannot decide: %s", why)
 	}
 	r, found := replacementAt(f, p, ordinal)
 	switch {
 	case f.NoState != "":
-		return Replacement{}, fmt.Errorf("it is unknown whether another peer is being replaced: %s", f.NoState)
+		return protocol.Replacement{}, fmt.Errorf("it is unknown whether another peer is being replaced: %s", f.NoState)
 	case f.Replacement != nil:
-		return Replacement{}, fmt.Errorf("the peer of pod %s is being replaced, and only one can be at a time", f.Replacement.Pod)
+		return protocol.Replacement{}, fmt.Errorf("the peer of pod %s is being replaced, and only one can be at a time", f.Replacement.Pod)
 	case f.Scale.To != 0:
-		return Replacement{}, fmt.Errorf("the StatefulSet is being scaled down from %s", f.Scale)
+		return protocol.Replacement{}, fmt.Errorf("the StatefulSet is being scaled down from %s", f.Scale)
 	case !found:
-		return Replacement{}, fmt.Errorf("the StatefulSet has no pod %d with one peer and a readable claim; shepherd status shows the peers", ordinal)
+		return protocol.Replacement{}, fmt.Errorf("the StatefulSet has no pod %d with one peer and a readable claim; shepherd status shows the peers", ordinal)
 	case p.Size() == 1 && p.Joined(r.Peer):
-		return Replacement{}, fmt.Errorf("pod %s has the only peer; add a pod first", r.Pod)
+		return protocol.Replacement{}, fmt.Errorf("pod %s has the only peer; add a pod first", r.Pod)
 	}
 	if why := r.otherAway(f, p, false); why != "" {
 		return r.Replacement, fmt.Errorf("%s, and no peer is replaced while another one is away", why)
@@ -84,7 +53,7 @@ func NewReplacement(f Snapshot, p topology.ClusterState, ordinal int) (Replaceme
 func replacementAt(f Snapshot, p topology.ClusterState, ordinal int) (replacement, bool) {
 	claim, claimed := f.claim(ordinal)
 	pod, _ := f.Pod(ordinal)
-	r := replacement{Replacement{Pod: pod.Name, Ordinal: ordinal, Peer: claim.Peer}}
+	r := replacement{protocol.Replacement{Pod: pod.Name, Ordinal: ordinal, Peer: claim.Peer}}
 	for _, v := range f.Volumes {
 		// A claim without a template is from an earlier release: no pod uses it, and nothing would create it again.
 		if v.Ordinal == ordinal && f.StatefulSet.Template(v.Template).Name != "" {
@@ -98,7 +67,7 @@ func replacementAt(f Snapshot, p topology.ClusterState, ordinal int) (replacemen
 		r.Pod, r.Peer = members[0].Pod, members[0].ID
 		return r, true
 	default:
-		return r, pod.Starting && r.Peer > kube.Founding && !r.inCluster(p)
+		return r, pod.Starting && r.Peer > protocol.Founding && !r.inCluster(p)
 	}
 }
 
@@ -158,7 +127,7 @@ func (r replacement) old(f Snapshot) []kube.Volume {
 }
 
 // ClaimsGone reports whether no claim of the request exists any more.
-func (f Snapshot) ClaimsGone(r Replacement) bool { return len(replacement{r}.old(f)) == 0 }
+func (f Snapshot) ClaimsGone(r protocol.Replacement) bool { return len(replacement{r}.old(f)) == 0 }
 
 // inCluster reports whether any peer still lists the replaced one, or a shard still involves it.
 func (r replacement) inCluster(p topology.ClusterState) bool {
@@ -167,7 +136,7 @@ func (r replacement) inCluster(p topology.ClusterState) bool {
 
 // Cancelable reports whether the request can be taken back. While its claims are being deleted it cannot: a new peer might
 // start on one of them.
-func (f Snapshot) Cancelable(r Replacement) bool {
+func (f Snapshot) Cancelable(r protocol.Replacement) bool {
 	return !slices.ContainsFunc(replacement{r}.old(f), func(v kube.Volume) bool { return v.Deleting })
 }
 
@@ -296,7 +265,7 @@ func (r replacement) deleteClaims(f Snapshot, p topology.ClusterState, s Setting
 			return r.blocked(why)
 		}
 		// The guard holds for tend too, and must have been told.
-		if f.State[KeyDeletable] == strings.Join(r.Claims, " ") {
+		if f.State[protocol.KeyDeletable] == strings.Join(r.Claims, " ") {
 			next.tasks = []Task{{DeleteClaims: left, Text: fmt.Sprintf("deleting the claims of pod %s: peer %d has left the cluster", r.Pod, r.Peer)}}
 		}
 	// Only a pod on a node keeps a claim from going.
@@ -319,7 +288,7 @@ func (r replacement) undeletable(f Snapshot, p topology.ClusterState, s Settings
 		return "the pod has a peer in the cluster"
 	case !wholeWithout(p, r.Peer):
 		return "a shard has no Active copy on the other peers, and its last one may be on the volume"
-	case r.Unattended && len(UnattendedInLastDay(f.State[KeyUnattended], p.At)) > unattendedPerDay:
+	case r.Unattended && len(protocol.UnattendedInLastDay(f.State[protocol.KeyUnattended], p.At)) > unattendedPerDay:
 		return "too many peers were replaced without a person in the last day"
 	}
 	return r.otherAway(f, p, false)
@@ -343,7 +312,7 @@ func (r replacement) awaitSuccessor(f Snapshot, p topology.ClusterState) step {
 
 func (r replacement) retire() Task {
 	return Task{
-		Annotate: map[string]*string{kube.AnnotationRetired: new(kube.PeerText(r.Peer))}, Ordinal: r.Ordinal,
+		Annotate: map[string]*string{protocol.AnnotationRetired: new(protocol.PeerText(r.Peer))}, Ordinal: r.Ordinal,
 		Text: fmt.Sprintf("marking the claim of pod %s as retired: no shard needs peer %d", r.Pod, r.Peer),
 	}
 }
@@ -354,7 +323,7 @@ func unretire(f Snapshot) []Task {
 	for _, claim := range f.Claims {
 		if v, found := f.dataVolume(claim.Ordinal); claim.Retired != 0 && found && !v.Deleting {
 			list = append(list, Task{
-				Annotate: map[string]*string{kube.AnnotationRetired: nil}, Ordinal: claim.Ordinal,
+				Annotate: map[string]*string{protocol.AnnotationRetired: nil}, Ordinal: claim.Ordinal,
 				Text: fmt.Sprintf("marking claim %s as in use again: its peer is no longer being replaced", claim.Name),
 			})
 		}
@@ -372,31 +341,6 @@ func (r replacement) blocked(why string) step {
 
 func (r replacement) end(why string) step {
 	return step{tasks: []Task{{Replaced: &r.Replacement, Text: fmt.Sprintf("ending the replacement of peer %d (%s) early: %s", r.Peer, r.Pod, why)}}}
-}
-
-// Store writes the request into the data of the ConfigMap, and reports whether it could: there is only one at a time.
-func (r Replacement) Store(data map[string]string, now time.Time) bool {
-	if ParseReplacement(data[KeyReplace]) != nil {
-		return false
-	}
-	data[KeyReplace] = r.String()
-	if r.Unattended {
-		data[KeyUnattended] = strings.Join(append(UnattendedInLastDay(data[KeyUnattended], now), now.UTC().Format(time.RFC3339)), "\n")
-	}
-	return true
-}
-
-// Forget removes the request from the data of the ConfigMap, unless there is another one by now.
-func (r Replacement) Forget(data map[string]string) {
-	if r.Stored(data) {
-		delete(data, KeyReplace)
-	}
-}
-
-// Stored reports whether the data of the ConfigMap has this request.
-func (r Replacement) Stored(data map[string]string) bool {
-	stored := ParseReplacement(data[KeyReplace])
-	return stored != nil && stored.String() == r.String()
 }
 
 // deleteClaims deletes the claims of the replacement, if it still stands. The data claim is the last one: its mark keeps a

@@ -16,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // replacing is a release with volumes, in which the test plays the StatefulSet controller, the kubelet and the sidecar.
@@ -128,7 +129,7 @@ func (w *replacing) succeed(ordinal int) {
 	w.appear(server)
 	w.setPod(ordinal, func(pod *kube.Pod) { pod.Node = "another" })
 	w.edit(func() { w.provision(ordinal) })
-	w.eventually("the request is removed", func() bool { return w.kept(KeyReplace) == "" })
+	w.eventually("the request is removed", func() bool { return w.kept(protocol.KeyReplace) == "" })
 }
 
 func (w *replacing) holds(ordinal int) (shards int) {
@@ -152,16 +153,16 @@ func TestReplace(t *testing.T) {
 				w.eventually("its pod is deleted", func() bool { return w.pod(ordinal).Deleting })
 				assert.Zero(t, w.holds(ordinal), "it is drained before")
 				assert.Equal(t, old, w.claim(ordinal).Retired, "the sidecar knows that the peer leaves")
-				assert.Equal(t, "false", w.kept(KeyWhole), "no other peer may leave meanwhile")
+				assert.Equal(t, "false", w.kept(protocol.KeyWhole), "no other peer may leave meanwhile")
 				w.eventually("the peer is removed", func() bool { return !w.member(old) })
 				w.cluster.Server(ordinal).Stop()
 				w.waits(ordinal)
 				w.succeed(ordinal)
 				w.eventually("the shards are even", func() bool { return w.whole("c", 6, factor, 3) && w.holds(ordinal) == 2*factor })
 				w.calm()
-				assert.Empty(t, w.kept(KeyDeletable))
+				assert.Empty(t, w.kept(protocol.KeyDeletable))
 			}
-			assert.Empty(t, w.kept(KeyUnattended))
+			assert.Empty(t, w.kept(protocol.KeyUnattended))
 		})
 	}
 	inBubble(t, "it waits while another pod is away, and can be canceled", func(t *testing.T) {
@@ -179,7 +180,7 @@ func TestReplace(t *testing.T) {
 
 		w.setPod(0, func(pod *kube.Pod) { pod.Ready = true })
 		w.eventually("the claim is retired", func() bool { return w.claim(1).Retired != 0 })
-		w.edit(func() { delete(w.state, KeyReplace) })
+		w.edit(func() { delete(w.state, protocol.KeyReplace) })
 		w.eventually("the peer has its share again", func() bool { return w.claim(1).Retired == 0 && w.holds(1) == 3 })
 		assert.Zero(t, w.deleting())
 	})
@@ -216,7 +217,7 @@ func TestReplace(t *testing.T) {
 		w.calm()
 		assert.Zero(t, w.deleting(), "the claims wait for the other pod")
 
-		w.edit(func() { delete(w.state, KeyReplace) })
+		w.edit(func() { delete(w.state, protocol.KeyReplace) })
 		w.setPod(2, func(pod *kube.Pod) { pod.Deleting = false })
 		require.NoError(t, w.request(0), "after a late cancellation")
 		w.succeed(0)
@@ -225,11 +226,11 @@ func TestReplace(t *testing.T) {
 		w := newReplacing(t, 3, 2)
 		old := w.id(0)
 		require.NoError(t, w.request(0))
-		w.edit(func() { w.state[KeyScale] = "3 to 2" })
+		w.edit(func() { w.state[protocol.KeyScale] = "3 to 2" })
 		w.eventually("the peer is removed", func() bool { return !w.member(old) })
 		w.calm()
 		assert.Equal(t, 6, w.holds(2))
-		assert.Empty(t, w.kept(KeyDrainable))
+		assert.Empty(t, w.kept(protocol.KeyDrainable))
 	})
 	inBubble(t, "claims that do not belong to it", func(t *testing.T) {
 		w := newReplacing(t, 3, 2)
@@ -241,7 +242,7 @@ func TestReplace(t *testing.T) {
 		})
 		old := w.id(0)
 		require.NoError(t, w.request(0))
-		assert.NotContains(t, w.kept(KeyReplace), "left behind")
+		assert.NotContains(t, w.kept(protocol.KeyReplace), "left behind")
 		w.eventually("the claims are deleted", func() bool { return !w.member(old) && w.deleting() == 2 })
 	})
 }
@@ -273,7 +274,7 @@ func TestLostNode(t *testing.T) {
 		for ordinal := range 2 {
 			lost := time.Now()
 			w.loseNode(ordinal)
-			w.eventually("a replacement begins", func() bool { return w.kept(KeyReplace) != "" })
+			w.eventually("a replacement begins", func() bool { return w.kept(protocol.KeyReplace) != "" })
 			assert.GreaterOrEqual(t, time.Since(lost), 10*time.Second)
 			w.succeed(ordinal)
 			w.eventually("all is whole", func() bool { return w.whole("c", 6, 2, 3) && w.holds(ordinal) == 4 })
@@ -290,12 +291,12 @@ func TestLostNode(t *testing.T) {
 		w.loseNode(0)
 		for range 15 {
 			claim, now := w.claim(0), time.Now()
-			claim.Isolation = kube.Isolation{Since: now, Renewed: now, Fenced: now}
+			claim.Isolation = protocol.Isolation{Since: now, Renewed: now, Fenced: now}
 			w.edit(func() { w.claims[0] = claim })
 			<-time.After(time.Second)
 		}
-		assert.Empty(t, w.kept(KeyReplace))
-		w.eventually("a replacement begins without the reports", func() bool { return w.kept(KeyReplace) != "" })
+		assert.Empty(t, w.kept(protocol.KeyReplace))
+		w.eventually("a replacement begins without the reports", func() bool { return w.kept(protocol.KeyReplace) != "" })
 	})
 	inBubble(t, "a deleted node counts from then, and a new pod without a node does not matter", func(t *testing.T) {
 		w := newReplacing(t, 3, 2)
@@ -308,7 +309,7 @@ func TestLostNode(t *testing.T) {
 			w.nodes[0] = kube.Node{Name: "node-0", Gone: true}
 		})
 		deleted := time.Now()
-		w.eventually("a replacement begins", func() bool { return w.kept(KeyReplace) != "" })
+		w.eventually("a replacement begins", func() bool { return w.kept(protocol.KeyReplace) != "" })
 		assert.GreaterOrEqual(t, time.Since(deleted), 10*time.Second)
 		w.eventually("the claims are deleted", func() bool { return w.deleting() == 2 })
 	})
@@ -329,17 +330,11 @@ func TestLostNode(t *testing.T) {
 			}
 			<-time.After(20 * time.Second)
 			assert.Len(t, w.cluster.Changes(), before)
-			assert.Empty(t, w.kept(KeyReplace))
+			assert.Empty(t, w.kept(protocol.KeyReplace))
 			assert.Zero(t, w.deleting())
 			assert.False(t, w.pod(c.lost[0]).Deleting)
 		})
 	}
-}
-
-func TestRecent(t *testing.T) {
-	t.Parallel()
-	at := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339) }
-	assert.Equal(t, []string{at(23 * time.Hour), "garbage", at(-time.Hour)}, UnattendedInLastDay(strings.Join([]string{at(24 * time.Hour), at(23 * time.Hour), "garbage", at(-time.Hour)}, "\n"), now))
 }
 
 // TestLawsOfReplacements holds what tend does and what the guard allows against the rules, in random situations of a replacement of
@@ -351,7 +346,7 @@ func TestLawsOfReplacements(t *testing.T) {
 		rarely := func(label string) bool { return rapid.IntRange(0, 7).Draw(t, label) == 7 }
 		n := rapid.IntRange(3, 5).Draw(t, "peers")
 		s := wellScene(n)
-		r := Replacement{Pod: "q-0", Peer: 101, Claims: []string{"old"}, Unattended: rapid.Bool().Draw(t, "unattended")}
+		r := protocol.Replacement{Pod: "q-0", Peer: 101, Claims: []string{"old"}, Unattended: rapid.Bool().Draw(t, "unattended")}
 		for i := range s.Views {
 			s.Views[i].Cluster.Raft.Leader = 102
 		}
@@ -386,7 +381,7 @@ func TestLawsOfReplacements(t *testing.T) {
 			s.f.Stranded.Node = kube.Node{Name: "n", Silent: now.Add(-nodeAway)}
 		}
 		s.f.Replacement = &r
-		s.f.State = map[string]string{KeyDeletable: "old", KeyUnattended: strings.Repeat(now.Format(time.RFC3339)+"\n", earlier)}
+		s.f.State = map[string]string{protocol.KeyDeletable: "old", protocol.KeyUnattended: strings.Repeat(now.Format(time.RFC3339)+"\n", earlier)}
 		settings := Settings{Strategy: plan.Count, DeleteClaims: !rarely("off"), LostNodeAfter: 30 * time.Minute}
 
 		copyElsewhere := slices.ContainsFunc(s.Replicas["c"], func(c clusterapi.Replica) bool { return c.Peer != 101 && c.State == clusterapi.Active })
@@ -410,7 +405,7 @@ func TestLawsOfReplacements(t *testing.T) {
 			case task.Force:
 				seen["forced"]++
 				require.True(t, removed && deleting && nodeAway == time.Hour && !otherAway, task.Text)
-			case task.Annotate[kube.AnnotationRetired] != nil && !removed:
+			case task.Annotate[protocol.AnnotationRetired] != nil && !removed:
 				seen["retired"]++
 				proof := pod.Starting && !pod.Deleting || nodeAway == time.Hour
 				require.True(t, !otherAway && (silent && proof || !silent && !slices.Contains(holders, 101)), task.Text)
@@ -439,7 +434,7 @@ func (w *fixture) LocalNode(_ context.Context, v kube.Volume) (kube.Node, error)
 func (w *fixture) DeleteClaim(_ context.Context, v kube.Volume) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	assert.Contains(w.t, strings.Fields(w.state[KeyDeletable]), v.UID)
+	assert.Contains(w.t, strings.Fields(w.state[protocol.KeyDeletable]), v.UID)
 	w.volumes[slices.IndexFunc(w.volumes, func(o kube.Volume) bool { return o.UID == v.UID })].Deleting = true
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -72,7 +73,7 @@ type loop struct {
 	lag                        lagDetector
 	drains                     map[clusterapi.PeerID]*drain
 	rebalance                  *rebalance
-	guard                      Guard
+	guard                      protocol.Guard
 	guarded                    time.Time
 
 	// The current observation.
@@ -468,17 +469,17 @@ func (l *loop) do(ctx context.Context, p topology.ClusterState, task Task) error
 		return l.options.Store.UpdateState(ctx, func(data map[string]string) { task.Replace.Store(data, time.Now()) })
 	case task.Replaced != nil:
 		return l.options.Store.UpdateState(ctx, task.Replaced.Forget)
-	case task.Scale != ScaleRequest{}:
+	case task.Scale != protocol.ScaleRequest{}:
 		return l.scale(ctx, task.Scale)
-	case task.Scaled != ScaleRequest{}:
+	case task.Scaled != protocol.ScaleRequest{}:
 		return l.forgetScale(ctx, task.Scaled)
 	case task.Quotas != nil:
 		return l.actor.SetQuotas(ctx, p, *task.Quotas)
 	default:
 		return l.options.Store.UpdateState(ctx, func(data map[string]string) {
-			for _, key := range []string{KeyAcceptLoss, KeyAcceptOverwrite} {
+			for _, key := range []string{protocol.KeyAcceptLoss, protocol.KeyAcceptOverwrite} {
 				if list, there := data[key]; there {
-					data[key] = WithoutLosses(list, task.Forget)
+					data[key] = protocol.WithoutLosses(list, task.Forget)
 				}
 			}
 		})
@@ -497,9 +498,9 @@ func taskReason(task Task) string {
 		return "ReplacementStarted"
 	case task.Replaced != nil:
 		return "ReplacementEnded"
-	case task.Scale != ScaleRequest{}:
+	case task.Scale != protocol.ScaleRequest{}:
 		return "ScaledDown"
-	case task.Scaled != ScaleRequest{}:
+	case task.Scaled != protocol.ScaleRequest{}:
 		return "ScaleSettled"
 	case task.Quotas != nil:
 		return "QuotasSet"

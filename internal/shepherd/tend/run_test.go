@@ -22,7 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 )
 
@@ -219,7 +219,7 @@ func TestRepair(t *testing.T) {
 		w.eventually("all are counted", func() bool { return w.metric("moves_total", "replicate_shard", "repair", finished) == 10 })
 		w.eventually("none is missing", func() bool { return w.metric("replicas_missing", "c") == 0 })
 		w.eventually("guard is told", func() bool {
-			return w.kept(KeyWhole) == "true" && w.kept(KeyMinReplicas) == "3"
+			return w.kept(protocol.KeyWhole) == "true" && w.kept(protocol.KeyMinReplicas) == "3"
 		})
 	})
 	inBubble(t, "not of a pod that is only away", func(t *testing.T) {
@@ -249,7 +249,7 @@ func (w *fixture) loseVolume(ordinal int) (lost clusterapi.PeerID) {
 	s := w.cluster.Server(ordinal)
 	s.Stop()
 	s.LoseVolume()
-	verdict := start.StartDecision{Verdict: start.WaitLostVolume, Peer: lost, Why: "the volume is empty"}
+	verdict := protocol.StartDecision{Verdict: protocol.WaitLostVolume, Peer: lost, Why: "the volume is empty"}
 	w.edit(func() {
 		pod, claim := w.pods[ordinal], w.claims[ordinal]
 		pod.Starting, pod.Ready = true, false
@@ -317,11 +317,11 @@ func TestLostVolume(t *testing.T) {
 		w.calm()
 		assert.Empty(t, w.cluster.Changes())
 
-		w.edit(func() { w.state[KeyAcceptLoss] = "single/0\n" })
+		w.edit(func() { w.state[protocol.KeyAcceptLoss] = "single/0\n" })
 		w.eventually("the lost peer is forgotten", func() bool { return len(w.cluster.Members()) == 2 })
 		w.eventually("an empty copy has taken over", func() bool { return w.whole("single", 2, 1, 2) && w.whole("c", 10, 2, 2) })
 		w.eventually("the acceptance is taken away", func() bool {
-			return w.kept(KeyAcceptLoss) == ""
+			return w.kept(protocol.KeyAcceptLoss) == ""
 		})
 	})
 	inBubble(t, "an accepted loss waits for a peer that is back and has not reported its shards", func(t *testing.T) {
@@ -330,7 +330,7 @@ func TestLostVolume(t *testing.T) {
 		w.cluster.SetReplicationFactor("c", 3)
 		w.cluster.SetState("c", 0, 0, "Dead") // an old copy
 		w.loseVolume(2)
-		w.edit(func() { w.state[KeyAcceptLoss] = "c/0\n" })
+		w.edit(func() { w.state[protocol.KeyAcceptLoss] = "c/0\n" })
 		release := w.cluster.Server(1).Hang()
 		options := w.options()
 		options.Settings.ReplaceLostVolumes = true
@@ -344,7 +344,7 @@ func TestLostVolume(t *testing.T) {
 		w.calm()
 		assert.Equal(t, map[int]string{0: "Dead", 1: "Active", 2: "Active"}, w.cluster.States("c", 0), "nothing is overwritten")
 		waits.Store(false)
-		w.eventually("its good copy makes the acceptance void", func() bool { return w.kept(KeyAcceptLoss) == "" })
+		w.eventually("its good copy makes the acceptance void", func() bool { return w.kept(protocol.KeyAcceptLoss) == "" })
 		assert.Equal(t, "Active", w.cluster.States("c", 0)[1])
 	})
 	inBubble(t, "two volumes of three: no quorum, nothing is touched", func(t *testing.T) {
@@ -441,8 +441,8 @@ func TestNothingIsChanged(t *testing.T) {
 			assert.Equal(t, claim, w.claim(4))
 			if options.DryRun {
 				assert.False(t, w.told(""), "no Event")
-				assert.Equal(t, "3", w.kept(KeyMinReplicas), "guard goes by it all the same")
-				assert.Empty(t, w.kept(KeyAcceptLoss))
+				assert.Equal(t, "3", w.kept(protocol.KeyMinReplicas), "guard goes by it all the same")
+				assert.Empty(t, w.kept(protocol.KeyAcceptLoss))
 			}
 			assert.LessOrEqual(t, strings.Count(w.logged(), c.log), 30, "no line for each look")
 		})
@@ -455,14 +455,14 @@ func TestOneClaimThatCannotBeReadStopsNothingElse(t *testing.T) {
 		w := withData(t, 4, qdranttest.Options{})
 		leaver := w.id(3)
 		w.run(w.options())
-		w.eventually("guard lets the release shrink", func() bool { return w.kept(KeyWhole) == "true" })
+		w.eventually("guard lets the release shrink", func() bool { return w.kept(protocol.KeyWhole) == "true" })
 		w.edit(func() {
 			w.claims[1] = kube.Claim{Name: "qdrant-storage-q-1", Ordinal: 1, Unreadable: "reading claim qdrant-storage-q-1: so it is"}
 		})
 		since := w.looked()
-		w.eventually("guard does not any more", func() bool { return w.kept(KeyWhole) == "false" })
+		w.eventually("guard does not any more", func() bool { return w.kept(protocol.KeyWhole) == "false" })
 		assert.LessOrEqual(t, w.looked()-since, 2, "at once")
-		assert.Contains(t, w.kept(KeyReason), "qdrant-storage-q-1: so it is")
+		assert.Contains(t, w.kept(protocol.KeyReason), "qdrant-storage-q-1: so it is")
 		w.scale(3)
 		w.eventually("drained", func() bool { return w.claim(3).Drained == leaver })
 		assert.True(t, w.whole("c", 10, 2, 3))
@@ -473,7 +473,7 @@ func TestOneClaimThatCannotBeReadStopsNothingElse(t *testing.T) {
 			delete(w.pods, 3)
 			w.claims[1] = kube.Claim{Name: "qdrant-storage-q-1", Ordinal: 1, Peer: clusterapi.PeerID(w.cluster.Server(1).ID())}
 		})
-		w.eventually("guard does again", func() bool { return w.kept(KeyWhole) == "true" })
+		w.eventually("guard does again", func() bool { return w.kept(protocol.KeyWhole) == "true" })
 	})
 }
 
@@ -499,13 +499,13 @@ func TestGuardIsToldIfTheReleaseCannotBeRead(t *testing.T) {
 		options := w.options()
 		options.Kubernetes = u
 		w.run(options)
-		w.eventually("guard lets the release shrink", func() bool { return w.kept(KeyWhole) == "true" })
+		w.eventually("guard lets the release shrink", func() bool { return w.kept(protocol.KeyWhole) == "true" })
 		u.away.Store(true)
-		w.eventually("guard does not any more", func() bool { return w.kept(KeyWhole) == "false" })
-		assert.Equal(t, "shepherd cannot read the release: reading the pods: pods are forbidden", w.kept(KeyReason))
-		assert.Equal(t, "2", w.kept(KeyMinReplicas))
+		w.eventually("guard does not any more", func() bool { return w.kept(protocol.KeyWhole) == "false" })
+		assert.Equal(t, "shepherd cannot read the release: reading the pods: pods are forbidden", w.kept(protocol.KeyReason))
+		assert.Equal(t, "2", w.kept(protocol.KeyMinReplicas))
 		u.away.Store(false)
-		w.eventually("guard does again", func() bool { return w.kept(KeyWhole) == "true" })
+		w.eventually("guard does again", func() bool { return w.kept(protocol.KeyWhole) == "true" })
 	})
 }
 

@@ -6,23 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
-
-// ScaleRequest is what an operator has asked for with `shepherd scale`: to lower the number of pods once the pods above
-// are drained. It holds as long as nobody else changes the number.
-type ScaleRequest struct{ From, To int }
-
-// ParseScale is the inverse of String. It returns a zero request for any other text.
-func ParseScale(text string) ScaleRequest {
-	var r ScaleRequest
-	if _, err := fmt.Sscanf(text, "%d to %d", &r.From, &r.To); err != nil || r.To < 1 || r.From <= r.To {
-		return ScaleRequest{}
-	}
-	return r
-}
-
-func (r ScaleRequest) String() string { return fmt.Sprintf("%d to %d", r.From, r.To) }
 
 // scaleDown reports whether the pods above the requested number are to be drained now, while they run, and returns the
 // note for it.
@@ -100,17 +86,17 @@ func scaleTasks(f Snapshot, p topology.ClusterState) []Task {
 
 // guardAllows reports whether the guard, which holds for tend too, has been told that the pods above are drained.
 func guardAllows(state map[string]string, pods int) bool {
-	drainable, err := strconv.Atoi(state[KeyDrainable])
+	drainable, err := strconv.Atoi(state[protocol.KeyDrainable])
 	return err == nil && drainable <= pods
 }
 
 // scale carries out a request, if it still stands.
-func (l *loop) scale(ctx context.Context, r ScaleRequest) error {
+func (l *loop) scale(ctx context.Context, r protocol.ScaleRequest) error {
 	state, err := l.options.Store.State(ctx)
 	if err != nil {
 		return err
 	}
-	if ParseScale(state[KeyScale]) != r {
+	if protocol.ParseScale(state[protocol.KeyScale]) != r {
 		return fmt.Errorf("%w: the request to scale has changed", errHalt)
 	}
 	if err := l.options.Kubernetes.Scale(ctx, r.From, r.To); err != nil {
@@ -123,10 +109,10 @@ func (l *loop) scale(ctx context.Context, r ScaleRequest) error {
 }
 
 // forgetScale removes a request, unless there is another one by now.
-func (l *loop) forgetScale(ctx context.Context, r ScaleRequest) error {
+func (l *loop) forgetScale(ctx context.Context, r protocol.ScaleRequest) error {
 	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
-		if ParseScale(data[KeyScale]) == r {
-			delete(data, KeyScale)
+		if protocol.ParseScale(data[protocol.KeyScale]) == r {
+			delete(data, protocol.KeyScale)
 		}
 	})
 }

@@ -14,16 +14,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
-
-func TestParseScale(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]ScaleRequest{
-		"5 to 3": {5, 3}, "": {}, "3": {}, "3 to 5": {}, "3 to 3": {}, "3 to 0": {}, "3 to -1": {}, "many to few": {},
-	} {
-		assert.Equal(t, want, ParseScale(text), text)
-	}
-}
 
 // TestScaleTasks: the number of pods is lowered only when no shard needs any of the pods above it.
 func TestScaleTasks(t *testing.T) {
@@ -40,25 +32,25 @@ func TestScaleTasks(t *testing.T) {
 		change func(s *scene)
 		want   []string
 	}{
-		{name: "no request", change: func(s *scene) { s.f.Scale = ScaleRequest{} }},
+		{name: "no request", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{} }},
 		{name: "drained", change: func(*scene) {}, want: []string{"scaling down from 3 to 2: the pods above are drained"}},
 		{name: "shards are left", change: func(s *scene) { s.Replicas["c"] = replicasOn(101, 103) }},
 		{name: "the only copy of a shard is dead, on a pod that stays", change: func(s *scene) {
 			s.Replicas["c"] = replicasOn(101)
 			s.Replicas["c"][0].State = clusterapi.Dead
 		}, want: []string{"scaling down from 3 to 2: the pods above are drained"}},
-		{name: "the guard does not know yet", change: func(s *scene) { s.f.State[KeyDrainable] = "3" }},
+		{name: "the guard does not know yet", change: func(s *scene) { s.f.State[protocol.KeyDrainable] = "3" }},
 		{name: "the others would have no quorum", change: func(s *scene) { s.Replicas["c"] = replicasOn(101); s.Silence(1) }},
 		{name: "too few for a collection", change: func(s *scene) { s.f.Scale.To, s.Factor = 1, 2 }},
-		{name: "done", change: func(s *scene) { s.f.Scale = ScaleRequest{4, 3} }, want: []string{"scaled down from 4 to 3: removing the request"}},
-		{name: "somebody else has scaled", change: func(s *scene) { s.f.Scale = ScaleRequest{5, 2} },
+		{name: "done", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{4, 3} }, want: []string{"scaled down from 4 to 3: removing the request"}},
+		{name: "somebody else has scaled", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{5, 2} },
 			want: []string{"not scaling down from 5 to 2, because somebody has set the number of pods to 3: removing the request"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(3)
 			s.Factor, s.Replicas = 1, map[string][]clusterapi.Replica{"c": replicasOn(101, 102)}
-			s.f.Scale, s.f.State = ScaleRequest{3, 2}, map[string]string{KeyDrainable: "2"}
+			s.f.Scale, s.f.State = protocol.ScaleRequest{3, 2}, map[string]string{protocol.KeyDrainable: "2"}
 			test.change(s)
 			assert.Equal(t, test.want, texts(s))
 		})
@@ -74,7 +66,7 @@ func replicasOn(ids ...clusterapi.PeerID) []clusterapi.Replica {
 }
 
 // request stores what a person asks for.
-func (w *fixture) request(text string) { w.edit(func() { w.state[KeyScale] = text }) }
+func (w *fixture) request(text string) { w.edit(func() { w.state[protocol.KeyScale] = text }) }
 
 func (w *fixture) replicas() int {
 	set, _ := w.StatefulSet(context.Background())
@@ -157,11 +149,11 @@ func TestAnAutoscalerIsNotRefusedForEver(t *testing.T) {
 		w := newFixture(t, 5, qdranttest.Options{TransferSteps: 5})
 		w.cluster.CreateCollection("c", 10, 2)
 		w.run(w.options())
-		w.eventually("the guard refuses it", func() bool { return w.kept(KeyDrainable) == "5" }) // the pods have no grace period
+		w.eventually("the guard refuses it", func() bool { return w.kept(protocol.KeyDrainable) == "5" }) // the pods have no grace period
 		w.edit(func() { w.wish = 3 })
 		w.eventually("the highest pod is empty", func() bool { return w.onPeer(4, 10) == 0 })
 		assert.Positive(t, w.onPeer(3, 10), "one at a time")
-		w.eventually("the guard lets it through", func() bool { return w.kept(KeyDrainable) == "3" })
+		w.eventually("the guard lets it through", func() bool { return w.kept(protocol.KeyDrainable) == "3" })
 		assert.Equal(t, 5, w.replicas(), "the autoscaler does that")
 		assert.Len(t, w.cluster.Members(), 5)
 		assert.True(t, w.whole("c", 10, 2, 3))
@@ -187,7 +179,7 @@ func TestScale(t *testing.T) {
 		w.eventually("the number of pods is lowered", func() bool { return w.replicas() == 3 })
 		assert.Zero(t, w.onPeer(3, 10)+w.onPeer(4, 10), "nothing is left there before")
 		w.eventually("the peers are removed", func() bool { return w.claim(3).Drained != 0 && w.claim(4).Drained != 0 })
-		assert.Empty(t, w.kept(KeyScale), "whoever sets the number of before again is not overruled")
+		assert.Empty(t, w.kept(protocol.KeyScale), "whoever sets the number of before again is not overruled")
 		assert.True(t, w.told("ScaledDown: "))
 		assert.False(t, w.told("PodRestarted: "), "no pod is deleted while it runs on")
 		assert.True(t, w.whole("c", 10, 2, 3))
@@ -227,7 +219,7 @@ func TestScale(t *testing.T) {
 		w.request("4 to 2")
 		w.eventually("the drain begins", func() bool { return len(w.cluster.Transfers()) > 0 })
 		w.scale(3)
-		w.eventually("the request is removed", func() bool { return w.kept(KeyScale) == "" })
+		w.eventually("the request is removed", func() bool { return w.kept(protocol.KeyScale) == "" })
 		assert.True(t, w.told("ScaleSettled: not scaling down from 4 to 2"))
 		w.calm()
 		assert.Equal(t, 3, w.replicas())
@@ -240,8 +232,8 @@ func TestScale(t *testing.T) {
 		w.run(w.options())
 		w.request("4 to 3")
 		w.eventually("the number of pods is lowered", func() bool { return w.replicas() == 3 })
-		assert.Equal(t, "false", w.kept(KeyWhole))
-		assert.Contains(t, []string{"1", "2", "3"}, w.kept(KeyDrainable), "the guard lets it through")
+		assert.Equal(t, "false", w.kept(protocol.KeyWhole))
+		assert.Contains(t, []string{"1", "2", "3"}, w.kept(protocol.KeyDrainable), "the guard lets it through")
 	})
 	inBubble(t, "one that must wait for a quorum says so", func(t *testing.T) {
 		w := newFixture(t, 3, qdranttest.Options{})
@@ -290,8 +282,8 @@ func TestScaleOfARequestThatChanges(t *testing.T) {
 	l, err := newLoop(w.options())
 	require.NoError(t, err)
 	w.request("3 to 1")
-	require.ErrorIs(t, l.scale(t.Context(), ScaleRequest{3, 2}), errHalt)
+	require.ErrorIs(t, l.scale(t.Context(), protocol.ScaleRequest{3, 2}), errHalt)
 	assert.Equal(t, 3, w.replicas())
-	require.NoError(t, l.scale(t.Context(), ScaleRequest{3, 1}))
+	require.NoError(t, l.scale(t.Context(), protocol.ScaleRequest{3, 1}))
 	assert.Equal(t, 1, w.replicas())
 }

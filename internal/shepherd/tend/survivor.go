@@ -6,6 +6,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -71,7 +72,7 @@ func settledSurvivor(f Snapshot, p topology.ClusterState) []Task {
 			continue
 		}
 		list = append(list, Task{
-			Annotate: map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, Ordinal: claim.Ordinal,
+			Annotate: map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, Ordinal: claim.Ordinal,
 			Text: fmt.Sprintf("marking claim %s as that of an ordinary peer: %s", claim.Name, why),
 		})
 	}

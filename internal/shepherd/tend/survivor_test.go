@@ -7,8 +7,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -19,7 +19,7 @@ func survivorScene() *scene {
 	s.Factor = 3
 	s.Silence(1)
 	s.Silence(2)
-	s.f.Claims[0].Survivor, s.f.Claims[0].Survived = kube.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}, true
+	s.f.Claims[0].Survivor, s.f.Claims[0].Survived = protocol.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}, true
 	return s
 }
 
@@ -45,7 +45,7 @@ func TestASurvivorOfAnotherDay(t *testing.T) {
 	for name, change := range map[string]func(s *scene){
 		"its start has not carried it out": func(s *scene) { s.f.Claims[0].Survived = false },
 		"its claim is another peer's":      func(s *scene) { s.f.Claims[0].Peer = 999 },
-		"no decision":                      func(s *scene) { s.f.Claims[0].Survivor, s.f.Claims[0].Survived = kube.Survivor{}, false },
+		"no decision":                      func(s *scene) { s.f.Claims[0].Survivor, s.f.Claims[0].Survived = protocol.Survivor{}, false },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +106,7 @@ func TestTheDecisionIsForgotten(t *testing.T) {
 	s.Hold("c", 101)
 	tasks := settledSurvivor(s.f, s.seen())
 	assert.Len(t, tasks, 1)
-	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, tasks[0].Annotate)
+	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, tasks[0].Annotate)
 	assert.Zero(t, tasks[0].Ordinal)
 }
 
@@ -115,11 +115,11 @@ func TestTheDecisionIsForgotten(t *testing.T) {
 func TestADecisionThatIsObsolete(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	s.f.Claims[0].Survivor = kube.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}
+	s.f.Claims[0].Survivor = protocol.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}
 	s.Silence(2)
 	list := tasks(s.f, s.seen(), Settings{})
 	assert.Len(t, list, 1)
-	assert.Equal(t, map[string]*string{kube.AnnotationSurvivor: nil, kube.AnnotationSurvived: nil, kube.AnnotationUnfencedUntil: nil}, list[0].Annotate)
+	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, list[0].Annotate)
 	s.Silence(1)
 	assert.Empty(t, tasks(s.f, s.seen(), Settings{}))
 }
@@ -146,6 +146,6 @@ func TestALostMajorityIsSaid(t *testing.T) {
 	s.loseVolume(1)
 	s.loseVolume(2)
 	assert.True(t, said(s))
-	s.f.Claims[0].Survivor, s.f.Claims[0].Survived = kube.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}, true
+	s.f.Claims[0].Survivor, s.f.Claims[0].Survived = protocol.Survivor{Asked: 7, Peer: 101, Lost: "102,103"}, true
 	assert.False(t, said(s), "a person has decided")
 }

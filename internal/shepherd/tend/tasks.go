@@ -8,6 +8,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -33,9 +34,9 @@ type Task struct {
 	Forget map[plan.ShardName]bool
 	// Scale is a request to lower the number of pods, which is carried out now. Scaled is one that is done or obsolete,
 	// and is removed.
-	Scale, Scaled ScaleRequest
+	Scale, Scaled protocol.ScaleRequest
 	// Replace is a request to store, Replaced one to remove.
-	Replace, Replaced *Replacement
+	Replace, Replaced *protocol.Replacement
 	// Quotas are the quotas that all servers are to have.
 	Quotas *clusterapi.Quotas
 	// Text says what is done and why; it begins with a verb in its -ing form.
@@ -44,7 +45,7 @@ type Task struct {
 
 // marks reports whether the task only records the peer of a claim, which changes nothing in the cluster.
 func (c Task) marks() bool {
-	_, peer := c.Annotate[kube.AnnotationPeer]
+	_, peer := c.Annotate[protocol.AnnotationPeer]
 	return peer
 }
 
@@ -83,12 +84,12 @@ func marks(f Snapshot, p topology.ClusterState) []Task {
 			continue
 		}
 		// A mark of a peer that no member lists is stale: its state was set aside or lost with its volume.
-		if claim.Peer > kube.Founding && knownByAny(p, claim.Peer) {
+		if claim.Peer > protocol.Founding && knownByAny(p, claim.Peer) {
 			continue
 		}
-		annotations := map[string]*string{kube.AnnotationPeer: new(kube.PeerText(m.ID))}
+		annotations := map[string]*string{protocol.AnnotationPeer: new(protocol.PeerText(m.ID))}
 		if claim.Drained != 0 && claim.Drained != m.ID {
-			annotations[kube.AnnotationDrained] = nil
+			annotations[protocol.AnnotationDrained] = nil
 		}
 		list = append(list, Task{Annotate: annotations, Ordinal: claim.Ordinal, Text: fmt.Sprintf("marking claim %s as belonging to peer %d", claim.Name, m.ID)})
 	}
@@ -135,14 +136,14 @@ func moreThanOne(p topology.ClusterState, m topology.Member) bool {
 func drained(f Snapshot, p topology.ClusterState) []Task {
 	var list []Task
 	for _, claim := range f.Claims {
-		if claim.Ordinal < f.StatefulSet.Replicas || claim.Peer <= kube.Founding || claim.Drained == claim.Peer {
+		if claim.Ordinal < f.StatefulSet.Replicas || claim.Peer <= protocol.Founding || claim.Drained == claim.Peer {
 			continue
 		}
 		if KnownByOthers(p, claim.Peer) || len(p.Replicas(claim.Peer)) > 0 || !wholeWithout(p, claim.Peer) {
 			continue
 		}
 		list = append(list, Task{
-			Annotate: map[string]*string{kube.AnnotationDrained: new(kube.PeerText(claim.Peer))}, Ordinal: claim.Ordinal,
+			Annotate: map[string]*string{protocol.AnnotationDrained: new(protocol.PeerText(claim.Peer))}, Ordinal: claim.Ordinal,
 			Text: fmt.Sprintf("marking claim %s as drained: peer %d has left the cluster", claim.Name, claim.Peer),
 		})
 	}
@@ -230,5 +231,5 @@ func settledLosses(f Snapshot, p topology.ClusterState) []Task {
 	if len(done) == 0 {
 		return nil
 	}
-	return []Task{{Forget: done, Text: fmt.Sprintf("removing shards from the accepted losses, because they are whole or gone: %v", ShardNames(done))}}
+	return []Task{{Forget: done, Text: fmt.Sprintf("removing shards from the accepted losses, because they are whole or gone: %v", protocol.ShardNames(done))}}
 }

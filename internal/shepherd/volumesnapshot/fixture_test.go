@@ -21,6 +21,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -55,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 		require.NoError(t, w.core.Tracker().Add(&corev1.PersistentVolumeClaim{
 			ObjectMeta: metav1.ObjectMeta{
 				Namespace: "production", Name: names.Claim(ordinal), Labels: map[string]string{"app.kubernetes.io/instance": "q", "tier": "gold"},
-				Annotations: map[string]string{kube.AnnotationPeer: fmt.Sprint(101 + ordinal), kube.AnnotationVersion: "1.19", kube.AnnotationStarts: "7"},
+				Annotations: map[string]string{protocol.AnnotationPeer: fmt.Sprint(101 + ordinal), protocol.AnnotationVersion: "1.19", protocol.AnnotationStarts: "7"},
 			},
 			Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: new("fast"), VolumeName: "pv", Resources: corev1.VolumeResourceRequirements{
 				Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1500Mi")},

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // RestoreOptions configure Restore.
@@ -40,7 +41,7 @@ func (c Client) Restore(ctx context.Context, o RestoreOptions) (Set, error) {
 	}
 	// Each restore of a set into a release has the same ID, so that a repetition knows its claims. No volume of the set has it,
 	// because the set did not exist when they were restored themselves.
-	mark := kube.Restored{Set: set.ID, Term: set.Term, Commit: set.Commit, Peers: set.Peers}
+	mark := protocol.Restored{Set: set.ID, Term: set.Term, Commit: set.Commit, Peers: set.Peers}
 	mark.ID = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, c.Names, set.ID, set.Started.UnixNano(), o.To)))[:16]
 	old, err := c.checkTarget(ctx, o, mark)
 	if err == nil && len(old) > 0 {
@@ -92,7 +93,7 @@ func (c Client) choose(ctx context.Context, id string) (Set, error) {
 
 // checkTarget returns an error if a pod could start before all claims exist, or on a volume from another time. It returns the
 // claims that a restore in place replaces.
-func (c Client) checkTarget(ctx context.Context, o RestoreOptions, mark kube.Restored) (old []kube.Volume, err error) {
+func (c Client) checkTarget(ctx context.Context, o RestoreOptions, mark protocol.Restored) (old []kube.Volume, err error) {
 	to := o.To
 	target := kube.New(c.Core, to)
 	set, err := target.StatefulSet(ctx)
@@ -171,14 +172,14 @@ func (c Client) share(ctx context.Context, m member, namespace, name string, cre
 }
 
 // restoredClaim returns the data claim that is filled from a VolumeSnapshot of its namespace.
-func restoredClaim(m member, source string, mark kube.Restored, o RestoreOptions) *corev1.PersistentVolumeClaim {
+func restoredClaim(m member, source string, mark protocol.Restored, o RestoreOptions) *corev1.PersistentVolumeClaim {
 	was := m.record.Claim
 	claim := &corev1.PersistentVolumeClaim{Spec: *was.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
 		Name: o.To.Claim(m.record.Ordinal), Labels: was.Labels,
-		Annotations: map[string]string{kube.AnnotationRestored: mark.String(), kube.AnnotationPeer: kube.PeerText(mark.Peers[m.record.Ordinal])},
+		Annotations: map[string]string{protocol.AnnotationRestored: mark.String(), protocol.AnnotationPeer: protocol.PeerText(mark.Peers[m.record.Ordinal])},
 	}}
 	if was.Version != "" {
-		claim.Annotations[kube.AnnotationVersion] = was.Version
+		claim.Annotations[protocol.AnnotationVersion] = was.Version
 	}
 	if o.Release != "" {
 		claim.Labels = merged(was.Labels, map[string]string{"app.kubernetes.io/instance": o.Release})

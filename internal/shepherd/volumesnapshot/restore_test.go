@@ -14,6 +14,7 @@ import (
 	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 func TestRestore(t *testing.T) {
@@ -41,7 +42,7 @@ func TestRestore(t *testing.T) {
 			assert.Empty(t, object.Spec.VolumeName)
 			read, _, err := kube.New(w.Core, to).Claim(t.Context(), ordinal)
 			require.NoError(t, err)
-			assert.Equal(t, kube.Restored{ID: read.Restored.ID, Set: set.ID, Term: 3, Commit: 50, Peers: set.Peers}, *read.Restored)
+			assert.Equal(t, protocol.Restored{ID: read.Restored.ID, Set: set.ID, Term: 3, Commit: 50, Peers: set.Peers}, *read.Restored)
 			assert.Equal(t, set.Peers[ordinal], read.Peer)
 			assert.Equal(t, "1.19", read.Version.String(), "no older server may start on it")
 			assert.Zero(t, read.Starts)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -140,7 +141,7 @@ func (c Client) look(ctx context.Context, o TakeOptions) (Cut, []*corev1.Persist
 		if claims[ordinal], err = c.Core.CoreV1().PersistentVolumeClaims(c.Names.Namespace).Get(ctx, name, metav1.GetOptions{}); err != nil {
 			return Cut{}, nil, fmt.Errorf("reading claim %s: %w", name, err)
 		}
-		if claims[ordinal].Annotations[kube.AnnotationPeer] != kube.PeerText(peer) {
+		if claims[ordinal].Annotations[protocol.AnnotationPeer] != protocol.PeerText(peer) {
 			return Cut{}, nil, fmt.Errorf("claim %s is not marked as that of peer %s", name, peer)
 		}
 	}
@@ -170,7 +171,7 @@ func (c Client) confirm(ctx context.Context, o TakeOptions, cut Cut) error {
 
 func (c Client) create(ctx context.Context, id, class string, claim *corev1.PersistentVolumeClaim, r record) error {
 	spec := claim.Spec
-	r.Claim = claimRecord{Labels: claim.Labels, Version: claim.Annotations[kube.AnnotationVersion], Spec: corev1.PersistentVolumeClaimSpec{
+	r.Claim = claimRecord{Labels: claim.Labels, Version: claim.Annotations[protocol.AnnotationVersion], Spec: corev1.PersistentVolumeClaimSpec{
 		AccessModes: spec.AccessModes, Resources: spec.Resources, StorageClassName: spec.StorageClassName, VolumeAttributesClassName: spec.VolumeAttributesClassName,
 	}}
 	text, err := json.Marshal(r)

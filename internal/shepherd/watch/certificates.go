@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // Certificates configure the look at the certificates of the server. Without Chain there is none.
@@ -75,7 +75,7 @@ func (w *watcher) tellCertificates(ctx context.Context) {
 	if report.Problem != "" {
 		w.options.Log.Error("the server cannot use its new certificate: " + report.Problem)
 	}
-	if w.tell(ctx, kube.AnnotationCertificates, text) {
+	if w.tell(ctx, protocol.AnnotationCertificates, text) {
 		w.certificates.text = text
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -29,8 +30,8 @@ type stop struct {
 	looked   time.Time
 	said     StopVerdict
 	saidAt   time.Time
-	written  string        // what StopFile has
-	reported kube.HeldStop // what the claim has
+	written  string            // what StopFile has
+	reported protocol.HeldStop // what the claim has
 
 	// allowed is the verdict that lets the server stop, once there is one, and process is the server's process then.
 	allowed   StopVerdict
@@ -182,8 +183,8 @@ func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVer
 	if v.Reason == ForShards || v.Reason == ForVoters || v.Reason == ForTrial {
 		longest = c.waiver()
 	}
-	s.reported = kube.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest)}
-	w.tell(ctx, kube.AnnotationHeldStop, s.reported.String())
+	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest)}
+	w.tell(ctx, protocol.AnnotationHeldStop, s.reported.String())
 }
 
 // countStop records the stop on the volume and then on its claim, as start records starts: from then on an earlier
@@ -194,14 +195,14 @@ func (w *watcher) countStop(ctx context.Context, claim kube.Claim, reason Reason
 	counted, err := start.Count(w.options.Storage, claim.Starts)
 	if err == nil {
 		number := strconv.Itoa(counted)
-		annotations[kube.AnnotationStarts] = &number
+		annotations[protocol.AnnotationStarts] = &number
 	}
 	if claim.HeldStop.Reason != "" {
-		annotations[kube.AnnotationHeldStop] = nil
+		annotations[protocol.AnnotationHeldStop] = nil
 	}
 	if reason == MaxWait || reason == GraceEnds {
-		forced := kube.ForcedStop{Reason: string(reason), At: time.Now()}.String()
-		annotations[kube.AnnotationForcedStop] = &forced
+		forced := protocol.ForcedStop{Reason: string(reason), At: time.Now()}.String()
+		annotations[protocol.AnnotationForcedStop] = &forced
 	}
 	if len(annotations) > 0 && claim.Name != "" {
 		ctx, cancel := context.WithTimeout(ctx, apiTimeout)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -16,19 +17,19 @@ func Marks(claim kube.Claim, me clusterapi.PeerID, p topology.ClusterState, read
 	annotations = map[string]*string{}
 	switch {
 	case claim.Peer == me:
-	case claim.Peer == kube.Founding && p.Live(me):
-		text := kube.PeerText(me)
-		annotations[kube.AnnotationPeer] = &text
-	case claim.Marked() && claim.Peer != kube.Founding:
+	case claim.Peer == protocol.Founding && p.Live(me):
+		text := protocol.PeerText(me)
+		annotations[protocol.AnnotationPeer] = &text
+	case claim.Marked() && claim.Peer != protocol.Founding:
 		// Only a person can decide which of the two is right.
 		problem = fmt.Sprintf("claim %s belongs to peer %s, but peer %s runs on it; if that is correct, annotate the claim with %s=%s",
-			claim.Name, claim.Peer, me, kube.AnnotationPeer, me)
+			claim.Name, claim.Peer, me, protocol.AnnotationPeer, me)
 	}
 	if ready && claim.Drained != 0 && claim.Drained != me {
-		annotations[kube.AnnotationDrained] = nil
+		annotations[protocol.AnnotationDrained] = nil
 	}
 	if ready && strings.HasPrefix(claim.Verdict, "wait-") {
-		annotations[kube.AnnotationVerdict], annotations[kube.AnnotationVerdictPod] = nil, nil
+		annotations[protocol.AnnotationVerdict], annotations[protocol.AnnotationVerdictPod] = nil, nil
 	}
 	return annotations, problem
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // onceTasks tracks tasks that are done once for each process of the server.
@@ -57,9 +58,9 @@ func (w *watcher) mark(ctx context.Context, claim kube.Claim, seen snapshot, rea
 			return false
 		}
 	}
-	_, written := annotations[kube.AnnotationPeer]
+	_, written := annotations[protocol.AnnotationPeer]
 	// Stale annotations can be removed only once the pod is ready.
-	w.tasks.marked = ready && (written || claim.Peer != kube.Founding)
+	w.tasks.marked = ready && (written || claim.Peer != protocol.Founding)
 	return true
 }
 

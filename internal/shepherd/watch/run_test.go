@@ -31,6 +31,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -137,10 +138,10 @@ func (a *apiServer) Claim(_ context.Context, ordinal int) (kube.Claim, bool, err
 
 func (a *apiServer) claimLocked(ordinal int) kube.Claim {
 	parse := func(key string) (id clusterapi.PeerID) {
-		_, _ = fmt.Sscan(strings.Replace(a.claims[ordinal][key], kube.FoundingText, "1", 1), &id)
+		_, _ = fmt.Sscan(strings.Replace(a.claims[ordinal][key], protocol.FoundingText, "1", 1), &id)
 		return id
 	}
-	return kube.Claim{Name: fmt.Sprintf("qdrant-storage-q-%d", ordinal), Ordinal: ordinal, Peer: parse(kube.AnnotationPeer), Drained: parse(kube.AnnotationDrained), Verdict: a.claims[ordinal][kube.AnnotationVerdict]}
+	return kube.Claim{Name: fmt.Sprintf("qdrant-storage-q-%d", ordinal), Ordinal: ordinal, Peer: parse(protocol.AnnotationPeer), Drained: parse(protocol.AnnotationDrained), Verdict: a.claims[ordinal][protocol.AnnotationVerdict]}
 }
 
 func (a *apiServer) claim(ordinal int) kube.Claim {
@@ -407,7 +408,7 @@ func TestStopWaitsForAnotherPod(t *testing.T) {
 		}
 		// So it does when the sidecar alone is restarted.
 		p.end()
-		api.change(func(a *apiServer) { a.claims[1] = map[string]string{kube.AnnotationPeer: kube.FoundingText} })
+		api.change(func(a *apiServer) { a.claims[1] = map[string]string{protocol.AnnotationPeer: protocol.FoundingText} })
 		again := newSidecar(t, c, api, 1, func(o *Options) { o.Shared = p.options.Shared })
 		again.awaitReady(t, true)
 		eventually(t, "its tasks are done", func() bool { return api.claim(1).Peer == clusterapi.PeerID(c.Server(1).ID()) })
@@ -598,7 +599,7 @@ func TestAPIServerAway(t *testing.T) {
 		await(t, p.stop(t.Context()), "the grace period ends")
 		assert.InDelta(t, 1, testutil.ToFloat64(p.metrics.released.WithLabelValues(string(GraceEnds))), 0)
 		api.change(func(a *apiServer) {
-			assert.Equal(t, kube.ForcedStop{Reason: "grace_period", At: time.Unix(time.Now().Unix(), 0)}, kube.ParseForcedStop(a.claims[1][kube.AnnotationForcedStop]), "the pod's own metrics end with it")
+			assert.Equal(t, protocol.ForcedStop{Reason: "grace_period", At: time.Unix(time.Now().Unix(), 0)}, protocol.ParseForcedStop(a.claims[1][protocol.AnnotationForcedStop]), "the pod's own metrics end with it")
 		})
 	})
 }
@@ -623,7 +624,7 @@ func TestAPIServerAwayInADrain(t *testing.T) {
 		require.Greater(t, testutil.ToFloat64(p.metrics.stopWait), 0.1, "longer than MaxWait and APIWait")
 		api.change(func(a *apiServer) {
 			a.away = false
-			a.claims[1] = map[string]string{kube.AnnotationDrained: fmt.Sprint(c.Server(1).ID())}
+			a.claims[1] = map[string]string{protocol.AnnotationDrained: fmt.Sprint(c.Server(1).ID())}
 		})
 		await(t, answer, "was drained")
 	})
@@ -739,7 +740,7 @@ func TestUnreadableClaims(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, _, unreadable := kube.New(fake.NewClientset(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-			Namespace: names.Namespace, Name: names.Claim(0), Annotations: map[string]string{kube.AnnotationPeer: "garbage"},
+			Namespace: names.Namespace, Name: names.Claim(0), Annotations: map[string]string{protocol.AnnotationPeer: "garbage"},
 		}}), names).Claim(t.Context(), 0)
 		require.Error(t, unreadable)
 		c, api := newCluster(t, 3), newAPIServer(3)
@@ -956,8 +957,8 @@ func TestOnceTasks(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, api := newCluster(t, 3), newAPIServer(3)
-		api.claims[0] = map[string]string{kube.AnnotationPeer: kube.FoundingText, kube.AnnotationVerdict: "wait-peers: …", kube.AnnotationDrained: "77"}
-		api.claims[1] = map[string]string{kube.AnnotationPeer: "77"}
+		api.claims[0] = map[string]string{protocol.AnnotationPeer: protocol.FoundingText, protocol.AnnotationVerdict: "wait-peers: …", protocol.AnnotationDrained: "77"}
+		api.claims[1] = map[string]string{protocol.AnnotationPeer: "77"}
 		_, _, err := api.Take(t.Context(), "q-0", time.Hour)
 		require.NoError(t, err)
 		newSidecar(t, c, api, 0)

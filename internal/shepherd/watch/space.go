@@ -6,6 +6,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // measureEvery is how often the free space is measured.
@@ -38,7 +39,7 @@ func (w *watcher) tellSpace(ctx context.Context) {
 	if w.space.known && !changed(free, w.space.written, size) {
 		return
 	}
-	if w.tell(ctx, kube.AnnotationSpace, kube.SpaceText(free, size)) {
+	if w.tell(ctx, protocol.AnnotationSpace, kube.SpaceText(free, size)) {
 		w.space.known, w.space.written = true, free
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // The free space is on the claim, and is not written again while it is about the same.
@@ -25,7 +26,7 @@ func TestSpaceOfTheVolume(t *testing.T) {
 		written := func() string {
 			api.mu.Lock()
 			defer api.mu.Unlock()
-			return api.claims[1][kube.AnnotationSpace]
+			return api.claims[1][protocol.AnnotationSpace]
 		}
 		eventually(t, "the space is on the claim", func() bool { return written() != "" })
 		assert.Equal(t, kube.SpaceText(40<<30, 100<<30), written())

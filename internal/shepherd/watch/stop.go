@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -111,7 +112,7 @@ func MayStop(c StopCase) StopVerdict {
 	}
 	v := c.linger(c.decide())
 	if !v.Release && c.overridden(v.Reason) {
-		return release(Overridden, "the annotation %s of the pod names the reason %s; it would be held: %s", kube.AnnotationStopNow, v.Reason, v.Why)
+		return release(Overridden, "the annotation %s of the pod names the reason %s; it would be held: %s", protocol.AnnotationStopNow, v.Reason, v.Why)
 	}
 	return v
 }
@@ -262,7 +263,7 @@ func (c StopCase) peers() []clusterapi.PeerID {
 	if c.Self.Peer != 0 {
 		ids = append(ids, c.Self.Peer)
 	}
-	if c.Claim.Marked() && c.Claim.Peer != kube.Founding {
+	if c.Claim.Marked() && c.Claim.Peer != protocol.Founding {
 		ids = append(ids, c.Claim.Peer)
 	}
 	for _, member := range c.Picture.ByPod(c.Pod) {
@@ -288,7 +289,7 @@ func (c StopCase) leavesNothing() bool {
 // leave decides for a pod that will not come back: it runs until it is drained.
 func (c StopCase) leave() StopVerdict {
 	peer := c.Self.Peer
-	if peer == 0 && c.Claim.Peer != kube.Founding {
+	if peer == 0 && c.Claim.Peer != protocol.Founding {
 		peer = c.Claim.Peer
 	}
 	if peer != 0 && c.Claim.Drained == peer {
@@ -407,7 +408,7 @@ func (v StopVerdict) orWaived(c StopCase) StopVerdict {
 	case v.Release:
 		return v
 	case c.overridden(v.Reason):
-		return release(Overridden, "the annotation %s of the pod names the reason %s, and it is this pod's turn: stopping, %s", kube.AnnotationStopNow, v.Reason, c.givenUp())
+		return release(Overridden, "the annotation %s of the pod names the reason %s, and it is this pod's turn: stopping, %s", protocol.AnnotationStopNow, v.Reason, c.givenUp())
 	case c.Held >= c.Limits.MaxWait:
 		return release(MaxWait, "the maximum hold of %s is over, and it is this pod's turn: stopping, %s", c.Limits.MaxWait, c.givenUp())
 	default:

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -71,16 +72,16 @@ func TestMayStop(t *testing.T) {
 		{name: "an earlier peer was", edits: []edit{permitted, func(c *StopCase) { c.Claim.Retired = id(1) }}, release: true, reason: Permitted},
 		{name: "at 0 replicas", edits: []edit{func(c *StopCase) { c.StatefulSet.Replicas, c.Held = 0, 0 }}, release: true, reason: Gone},
 		{name: "a person makes it the only voter", edits: []edit{picture(newFixture(3).shard(0, active, active).down(1, 2)), func(c *StopCase) {
-			c.Claim.Survivor, c.Held = kube.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, 0
+			c.Claim.Survivor, c.Held = protocol.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, 0
 		}}, release: true, reason: Survives},
 		{name: "which its start has done", edits: []edit{picture(newFixture(3).shard(0, active, active).down(1, 2)), func(c *StopCase) {
-			c.Claim.Survivor, c.Claim.Survived = kube.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, true
+			c.Claim.Survivor, c.Claim.Survived = protocol.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, true
 		}}, reason: ForShards},
 		{name: "which a majority makes obsolete that is back", edits: []edit{func(c *StopCase) {
-			c.Claim.Survivor, c.ListsOnly, c.Picture.Unreported = kube.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, true, true
+			c.Claim.Survivor, c.ListsOnly, c.Picture.Unreported = protocol.Survivor{Asked: 7, Peer: id(0), Lost: "1002,1003"}, true, true
 		}}, permit: true, reason: ForPermit},
 		{name: "or another peer", edits: []edit{picture(newFixture(3).shard(0, active, active).down(1, 2)), func(c *StopCase) {
-			c.Claim.Survivor = kube.Survivor{Asked: 7, Peer: id(1), Lost: "1001,1003"}
+			c.Claim.Survivor = protocol.Survivor{Asked: 7, Peer: id(1), Lost: "1001,1003"}
 		}}, reason: ForShards},
 		{name: "only the container restarts", edits: []edit{func(c *StopCase) { c.OwnPod.Deleting, c.Self.Answers, c.Self.Misses, c.Held = false, false, 3, 0 }}, release: true, reason: NotDeleted},
 		{name: "the node shuts down", edits: []edit{func(c *StopCase) { c.OwnPod.Deleting = false }}, reason: ForPermit, permit: true},
@@ -151,10 +152,10 @@ func TestMayStop(t *testing.T) {
 		{name: "leaving, an earlier peer was drained", edits: []edit{leaving(2), picture(well()), func(c *StopCase) { c.Claim.Drained = 7 }}, reason: ForDrain},
 		{name: "leaving, removed, the mark is yet to come", edits: []edit{leaving(2), picture(newFixture(3).remove(2))}, release: true, reason: Removed},
 		{name: "leaving, removed by one of four as yet", edits: []edit{leaving(3), picture(newFixture(4).change(0, func(v *topology.View) { v.Cluster.Peers = v.Cluster.Peers[:3] }))}, reason: ForDrain},
-		{name: "leaving, still starting, never joined", edits: []edit{leaving(3), picture(newFixture(3)), func(c *StopCase) { c.Self, c.Claim = Self{Misses: 1}, kube.Claim{Peer: kube.Founding} }}, release: true, reason: Removed},
+		{name: "leaving, still starting, never joined", edits: []edit{leaving(3), picture(newFixture(3)), func(c *StopCase) { c.Self, c.Claim = Self{Misses: 1}, kube.Claim{Peer: protocol.Founding} }}, release: true, reason: Removed},
 		{name: "leaving, still starting, with shards", edits: []edit{leaving(2), picture(well().down(2)), func(c *StopCase) { c.Self = Self{Misses: 9} }}, reason: ForDrain},
 		{name: "leaving, still starting, and nobody is there to say", edits: []edit{leaving(2), picture(&fixture{}), func(c *StopCase) { c.Self = Self{Misses: 9} }}, reason: ForDrain},
-		{name: "leaving, with a lost peer of the same pod that has shards", edits: []edit{leaving(2), picture(well().down(2)), func(c *StopCase) { c.Self.Peer, c.Claim.Peer = 77, kube.Founding }}, reason: ForDrain},
+		{name: "leaving, with a lost peer of the same pod that has shards", edits: []edit{leaving(2), picture(well().down(2)), func(c *StopCase) { c.Self.Peer, c.Claim.Peer = 77, protocol.Founding }}, reason: ForDrain},
 		{name: "turned round: it will come back", edits: []edit{leaving(2), picture(well()), func(c *StopCase) { c.StatefulSet.Replicas = 3 }}, permit: true, reason: ForPermit},
 		{name: "turned round after it was removed", edits: []edit{leaving(2), picture(newFixture(3).remove(2)), func(c *StopCase) { c.StatefulSet.Replicas = 3 }}, release: true, reason: Removed},
 
@@ -302,11 +303,11 @@ func TestMarks(t *testing.T) {
 		problem bool
 	}{
 		{name: "nothing to do", claim: kube.Claim{Peer: id(0), Verdict: "start: …"}},
-		{name: "a founder has an id now", claim: kube.Claim{Peer: kube.Founding}, unready: true, want: map[string]string{kube.AnnotationPeer: "1001"}},
-		{name: "one that has not joined has not", claim: kube.Claim{Peer: kube.Founding}, fixture: newFixture(3).remove(0), unready: true},
+		{name: "a founder has an id now", claim: kube.Claim{Peer: protocol.Founding}, unready: true, want: map[string]string{protocol.AnnotationPeer: "1001"}},
+		{name: "one that has not joined has not", claim: kube.Claim{Peer: protocol.Founding}, fixture: newFixture(3).remove(0), unready: true},
 		{name: "adopted: the first mark is tend's"},
 		{name: "another peer's claim", claim: kube.Claim{Peer: 7}, problem: true},
-		{name: "stale", claim: kube.Claim{Peer: id(0), Drained: 7, Verdict: "wait-peers: …"}, want: map[string]string{kube.AnnotationDrained: "-", kube.AnnotationVerdict: "-", kube.AnnotationVerdictPod: "-"}},
+		{name: "stale", claim: kube.Claim{Peer: id(0), Drained: 7, Verdict: "wait-peers: …"}, want: map[string]string{protocol.AnnotationDrained: "-", protocol.AnnotationVerdict: "-", protocol.AnnotationVerdictPod: "-"}},
 		{name: "stale, but not ready", claim: kube.Claim{Peer: id(0), Drained: 7, Verdict: "wait-peers: …"}, unready: true},
 		{name: "drained just now", claim: kube.Claim{Peer: id(0), Drained: id(0)}},
 	} {

@@ -1,4 +1,4 @@
-package start
+package protocol
 
 import (
 	"fmt"
@@ -17,8 +17,8 @@ const (
 	Join           Verdict = "join"             // a new peer of an existing cluster
 	Start          Verdict = "start"            // a peer with its own state
 	Reinit         Verdict = "reinit"           // a peer with its own state, which becomes the only voter
-	Restore        Verdict = "restore"          // a volume from a snapshot is adapted; the next look decides how to start
-	SetAside       Verdict = "set-aside"        // the state of a removed peer; the next look decides how to start
+	Restore        Verdict = "restore"          // a volume from a snapshot is adapted; the next observation decides how to start
+	SetAside       Verdict = "set-aside"        // the state of a removed peer; the next observation decides how to start
 	WaitLostVolume Verdict = "wait-lost-volume" // the cluster still expects shards on the volume, which is empty
 	WaitOldVolume  Verdict = "wait-old-volume"  // the volume is an old copy, or belongs to another peer
 	WaitClone      Verdict = "wait-clone"       // the volume belongs to another release, which its server would contact
@@ -26,11 +26,11 @@ const (
 	WaitRetired    Verdict = "wait-retired"     // the peer of the volume is replaced, and the claim is about to be deleted
 	WaitEmptied    Verdict = "wait-emptied"     // the volume is empty, a cluster was formed on it, and no peer answers
 	WaitPeers      Verdict = "wait-peers"       // a cluster exists, and the pod cannot join it now
-	WaitSurvivor   Verdict = "wait-survivor"    // a person gave up the peer on the volume, and its cluster does not know yet
+	WaitSurvivor   Verdict = "wait-survivor"    // an operator gave up the peer on the volume, and its cluster does not know yet
 	WaitFirst      Verdict = "wait-first"       // waiting for ordinal 0 to found the cluster
 	WaitUnreadable Verdict = "wait-unreadable"  // the volume or its claim cannot be read
 	WaitUnwritable Verdict = "wait-unwritable"  // the volume cannot be written
-	WaitHold       Verdict = "wait-hold"        // a person wants no server on the volume
+	WaitHold       Verdict = "wait-hold"        // an operator wants no server on the volume
 	WaitVersion    Verdict = "wait-version"     // the version of the server does not fit the data, the other peers, or shepherd
 	WaitKey        Verdict = "wait-key"         // the API key is empty, so the server would accept every request
 	WaitScheme     Verdict = "wait-scheme"      // the peers know each other by http and the server would use https, or the reverse
@@ -53,11 +53,11 @@ type StartDecision struct {
 	// Peer is the lost peer for "wait-lost-volume", otherwise the peer whose state is on the volume; 0 if there is
 	// none.
 	Peer clusterapi.PeerID
-	// Asked is the person's decision that "reinit" carries out, as kube.Survivor.Asked.
+	// Asked is the operator's decision that "reinit" carries out, as Survivor.Asked.
 	Asked int64
-	// Confirm is true if several looks must lead to the decision before it is carried out.
+	// Confirm is true if several observations must lead to the decision before it is carried out.
 	Confirm bool
-	// Why is a sentence for the log and the claim: what was found and what a person can do.
+	// Why is a sentence for the log and the claim: what was found and what an operator can do.
 	Why string
 }
 

@@ -1,4 +1,4 @@
-package kube
+package protocol
 
 import (
 	"encoding/json"
