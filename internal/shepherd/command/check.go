@@ -105,7 +105,7 @@ func checkUpgrade(ctx context.Context, s *settings) error {
 		if err != nil {
 			return err
 		}
-		upgrade := statusscreen.MakeUpgrade(s.upgrade, permit, seen.facts, seen.picture, tend.Next(seen.facts, seen.picture, seen.settings))
+		upgrade := statusscreen.MakeUpgrade(s.upgrade, permit, seen.facts, seen.picture, tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings))
 		if !upgrade.Ready() && !upgrade.Refused() && time.Now().Add(checkPause).Before(deadline) {
 			select {
 			case <-ctx.Done():

@@ -130,7 +130,7 @@ func followReplacement(ctx context.Context, s *settings, r protocol.Replacement)
 }
 
 func replacementProgress(seen look, r protocol.Replacement) string {
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
+	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
 	line := fmt.Sprintf("%d replicas left", len(seen.picture.Replicas(r.Peer)))
 	for _, note := range outlook.Notes {
 		if note.Reason == tend.Replacing {

@@ -149,7 +149,7 @@ func follow(ctx context.Context, s *settings, request protocol.ScaleRequest) err
 // progress says what is left on the pods that leave, and how long that takes or why it does not move.
 func progress(seen look, request protocol.ScaleRequest) string {
 	var leaving []statusscreen.Peer
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
+	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.facts, seen.picture, outlook)
 	for ordinal := request.To; ordinal < request.From; ordinal++ {
 		i := slices.IndexFunc(status.Peers, func(p statusscreen.Peer) bool { return p.Pod == seen.names.Pod(ordinal) })

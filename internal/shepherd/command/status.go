@@ -32,7 +32,7 @@ func runStatus(ctx context.Context, s *settings, _ []string) error {
 	if err != nil {
 		return err
 	}
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
+	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.facts, seen.picture, outlook)
 	status.VolumeSnapshots = s.volumeSnapshotStatus(ctx, seen.client)
 	return s.show(status)

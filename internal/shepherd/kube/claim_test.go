@@ -83,3 +83,9 @@ func TestForcedStopOfAClaim(t *testing.T) {
 		assert.Equal(t, want, claim.Forced, text)
 	}
 }
+
+// The claims of every release have this name.
+func TestClaimName(t *testing.T) {
+	t.Parallel()
+	assert.Equal(t, "qdrant-storage-q-3", Names{StatefulSet: "q"}.Claim(3))
+}

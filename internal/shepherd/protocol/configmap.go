@@ -36,3 +36,13 @@ func ParseScale(text string) ScaleRequest {
 }
 
 func (r ScaleRequest) String() string { return fmt.Sprintf("%d to %d", r.From, r.To) }
+
+// Stored reports whether the data of the ConfigMap has this request.
+func (r ScaleRequest) Stored(data map[string]string) bool { return ParseScale(data[KeyScale]) == r }
+
+// Forget removes the request from the data of the ConfigMap, unless there is another one by now.
+func (r ScaleRequest) Forget(data map[string]string) {
+	if r.Stored(data) {
+		delete(data, KeyScale)
+	}
+}

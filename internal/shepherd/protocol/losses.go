@@ -41,6 +41,7 @@ func ParseShard(text string) (plan.ShardName, bool) {
 	return plan.ShardName{Collection: text[:slash], Shard: clusterapi.ShardID(id)}, true
 }
 
+// ShardNames returns the names of a set of shards, sorted.
 func ShardNames(shards map[plan.ShardName]bool) []string {
 	names := make([]string, 0, len(shards))
 	for shard := range shards {

@@ -59,7 +59,7 @@ func collection(name string, factor int, holders ...[]int) topology.Collection {
 var settings = tend.Settings{Strategy: plan.Count, Limit: 1}
 
 func status(f tend.Snapshot, p topology.ClusterState) statusscreen.Status {
-	return statusscreen.MakeStatus("q", "", f, p, tend.Next(f, p, settings))
+	return statusscreen.MakeStatus("q", "", f, p, tend.Next(f, p, tend.History{}, settings))
 }
 
 func TestStatusOfASettledCluster(t *testing.T) {
@@ -283,7 +283,7 @@ func TestStatusListsPodsInOrderAndThoseWithoutPeer(t *testing.T) {
 func TestStatusSaysWhoMayStop(t *testing.T) {
 	t.Parallel()
 	f, p := settled(3)
-	got := statusscreen.MakeStatus("q", "q-2", f, p, tend.Next(f, p, settings))
+	got := statusscreen.MakeStatus("q", "q-2", f, p, tend.Next(f, p, tend.History{}, settings))
 	assert.Contains(t, got.Text(), "all shards are whole\nq-2 holds the stop permit\n")
 }
 

@@ -46,7 +46,7 @@ func MakeResize(f tend.Snapshot, p topology.ClusterState, settings tend.Settings
 	}
 	pods := len(f.Pods)
 	f, p = Imagine(f, p, pod, replicas)
-	outlook := tend.Next(f, p, settings)
+	outlook := tend.Next(f, p, tend.History{}, settings)
 	r := Resize{From: before, To: replicas, Moves: []Move{}, Peers: []Load{}}
 	if outlook.Held != "" && !f.StatefulSet.Paused {
 		r.Blocked = []string{outlook.Held}

@@ -26,7 +26,7 @@ func beforeUpgrade() (tend.Snapshot, topology.ClusterState) {
 func TestUpgradeThatCanBegin(t *testing.T) {
 	t.Parallel()
 	f, p := beforeUpgrade()
-	u := statusscreen.MakeUpgrade("v1.19.0-unprivileged", "", f, p, tend.Next(f, p, settings))
+	u := statusscreen.MakeUpgrade("v1.19.0-unprivileged", "", f, p, tend.Next(f, p, tend.History{}, settings))
 	assert.True(t, u.Ready())
 	assert.Equal(t, `from Qdrant 1.18.3 to v1.19.0-unprivileged
 
@@ -111,7 +111,7 @@ func TestUpgrade(t *testing.T) {
 			if c.change != nil {
 				c.change(&f, &p)
 			}
-			u := statusscreen.MakeUpgrade(c.tag, "", f, p, tend.Next(f, p, settings))
+			u := statusscreen.MakeUpgrade(c.tag, "", f, p, tend.Next(f, p, tend.History{}, settings))
 			assert.Contains(t, u.Text(), c.want)
 			var results []statusscreen.Result
 			for _, finding := range u.Findings {
@@ -125,5 +125,5 @@ func TestUpgrade(t *testing.T) {
 		})
 	}
 	f, p := beforeUpgrade()
-	assert.Contains(t, statusscreen.MakeUpgrade("v1.19.0", "q-1", f, p, tend.Next(f, p, settings)).Text(), "q-1 holds the stop permit")
+	assert.Contains(t, statusscreen.MakeUpgrade("v1.19.0", "q-1", f, p, tend.Next(f, p, tend.History{}, settings)).Text(), "q-1 holds the stop permit")
 }

@@ -3,7 +3,6 @@ package tend
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -111,8 +110,8 @@ func (d *difference) compareCollection(self clusterapi.PeerID, theirs, own clust
 			lacks[key.shard] = true
 		}
 	}
-	for shard := range symmetric(transfersOf(theirs), transfersOf(own)) {
-		lacks[shard] = true
+	for _, t := range append(onlyIn(theirs.Transfers, own.Transfers), onlyIn(own.Transfers, theirs.Transfers)...) {
+		lacks[t.Shard] = true
 	}
 	for _, shard := range slices.Sorted(maps.Keys(lacks)) {
 		d.Lacks = append(d.Lacks, "shard "+plan.ShardName{Collection: own.Name, Shard: shard}.String())
@@ -128,6 +127,7 @@ func peersOf(m topology.Member) string {
 	return fmt.Sprint(list)
 }
 
+// CollectionsOf returns the collections of a state by name.
 func CollectionsOf(s clusterapi.State) map[string]clusterapi.CollectionState {
 	byName := map[string]clusterapi.CollectionState{}
 	for _, c := range s.Collections {
@@ -146,28 +146,11 @@ func replicasOf(c clusterapi.CollectionState) map[replicaKey]clusterapi.ReplicaS
 	return states
 }
 
-func transfersOf(c clusterapi.CollectionState) map[transferKey]bool {
-	all := map[transferKey]bool{}
-	for _, t := range c.Transfers {
-		all[transferKey{c.Name, t.Shard, t.From, t.To}] = true
-	}
-	return all
-}
-
-// symmetric returns the shards of the transfers that only one of two views has.
-func symmetric(a, b map[transferKey]bool) map[clusterapi.ShardID]bool {
-	shards := map[clusterapi.ShardID]bool{}
-	for key := range a {
-		if !b[key] {
-			shards[key.shard] = true
-		}
-	}
-	for key := range b {
-		if !a[key] {
-			shards[key.shard] = true
-		}
-	}
-	return shards
+// onlyIn returns the transfers of one view that another one lacks.
+func onlyIn(view, other []clusterapi.Transfer) []clusterapi.Transfer {
+	return slices.DeleteFunc(slices.Clone(view), func(t clusterapi.Transfer) bool {
+		return slices.ContainsFunc(other, func(o clusterapi.Transfer) bool { return o.Shard == t.Shard && o.From == t.From && o.To == t.To })
+	})
 }
 
 // OnlyOn returns the shards that the peer holds and that no other peer is known to have: neither the leader nor that
@@ -192,7 +175,7 @@ func OnlyOn(p topology.ClusterState, leader map[string]clusterapi.CollectionStat
 // LaggingPeer is a peer that has been behind the leader for a long time.
 type LaggingPeer struct {
 	Peer topology.Member
-	// Lacks is what it has lacked for so long; keeps is what it would lose.
+	// Lacks is what it has lacked for so long; Keeps is what it would lose.
 	Lacks, Keeps []string
 	// Leader is the peer that it was compared with.
 	Leader topology.Member
@@ -205,7 +188,7 @@ type lagDetector struct {
 	// leader and term are those of the readings: what a peer lacks of one leader says nothing about the next one.
 	leader clusterapi.PeerID
 	term   uint64
-	// read is when all states were last read; lacked is what each peer lacked then, and behind is what came of it.
+	// read is when all states were last read; lacked is what each peer lacked then, and lagging is what came of it.
 	read    time.Time
 	lacked  map[clusterapi.PeerID][]string
 	lagging []LaggingPeer
@@ -313,8 +296,8 @@ func leaderLacks(list []LaggingPeer) []string {
 	return subjects
 }
 
-// laggingNotes reports the peers that an operator has to look at.
-func laggingNotes(list []LaggingPeer) []Note {
+// LaggingNotes reports the peers that an operator has to look at.
+func LaggingNotes(list []LaggingPeer) []Note {
 	if subjects := leaderLacks(list); len(subjects) > 0 {
 		leader := list[0].Leader
 		return []Note{{Reason: PeerBehind, Subject: "the leader " + leader.String(), Text: fmt.Sprintf("the leader, %s, differs from most peers in %s: "+
@@ -338,8 +321,7 @@ func (l *loop) resync(ctx context.Context, p topology.ClusterState, list []Laggi
 		return
 	}
 	for _, b := range list {
-		subject := peerSubject(b.Peer.ID)
-		if len(b.Keeps) > 0 || l.recoveries.waits(subject, p.At) {
+		if len(b.Keeps) > 0 || l.executor.resyncs.waits(subject{aboutPeer, b.Peer.ID.String()}, time.Now()) {
 			continue
 		}
 		l.lag = lagDetector{disagreements: l.lag.disagreements}
@@ -348,13 +330,8 @@ func (l *loop) resync(ctx context.Context, p topology.ClusterState, list []Laggi
 		if err != nil || now.Raft.Leader != b.Peer.Raft.Leader || now.Raft.Term != b.Peer.Raft.Term {
 			return
 		}
-		l.recoveries.failed(subject, p.At)
-		switch err := l.actor.RecoverState(ctx, b.Peer); {
-		case errors.Is(err, errHalt) || ctx.Err() != nil:
-		case err != nil:
-			l.once.say(ctx, "begin/"+subject, slog.LevelWarn, err.Error())
-		default:
-			l.record(ctx, slog.LevelWarn, "StateRecovered", fmt.Sprintf("%s takes over the state of the cluster from the leader: for a minute it did not have the leader's state of %s",
+		if l.executor.resync(ctx, b.Peer) {
+			l.reporter.record(ctx, slog.LevelWarn, "StateRecovered", fmt.Sprintf("%s takes over the state of the cluster from the leader: for a minute it did not have the leader's state of %s",
 				b.Peer, FirstNames(b.Lacks, MostNames)))
 		}
 		return

@@ -133,7 +133,7 @@ func TestPeersThatStayBehind(t *testing.T) {
 			require.Len(t, list, 1)
 			assert.Equal(t, c.lacks, list[0].Lacks)
 			assert.Equal(t, c.keeps, list[0].Keeps)
-			assert.Len(t, laggingNotes(list), min(len(c.keeps), 1))
+			assert.Len(t, LaggingNotes(list), min(len(c.keeps), 1))
 			caughtUp := s.Views[2].State
 			s.Views[2].State, s.Views[2].Cluster.Peers = s.Views[0].State, s.Views[0].Cluster.Peers
 			assert.Empty(t, find(lastingDisagreement+2*readAgain))
@@ -203,7 +203,7 @@ func TestTheNoteNamesALeaderThatIsBehind(t *testing.T) {
 		for _, after := range []time.Duration{0, lastingDisagreement, lastingDisagreement + readAgain} {
 			found = l.findLagging(t.Context(), topology.Draw(now.Add(after), s.Views))
 		}
-		return laggingNotes(found)
+		return LaggingNotes(found)
 	}
 	got := notes(nil, list{c}, list{c})
 	require.Len(t, got, 1)

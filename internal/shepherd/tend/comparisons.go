@@ -24,7 +24,7 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 		l.comparisons = new(l.snapshot.Comparisons)
 	}
 	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
-		Cluster: p, Began: began, Copying: l.snapshot.Copying,
+		Cluster: p, Began: began, Copying: l.history.Copying,
 		Reader: func(id clusterapi.PeerID) compare.Reader { return l.options.Peer(l.pods[id]) },
 	})
 	l.snapshot.Comparisons = *l.comparisons
@@ -32,14 +32,14 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 		return
 	}
 	if err := l.storeComparisons(ctx, *l.comparisons); err != nil {
-		l.once.say(ctx, consistency.Key, slog.LevelWarn, "storing the comparisons of replicas: "+err.Error())
+		l.reporter.say(ctx, subject{aboutState, consistency.Key}, slog.LevelWarn, "storing the comparisons of replicas: "+err.Error())
 		return
 	}
-	l.once.over(ctx, consistency.Key, "the comparisons of replicas are stored again")
+	l.reporter.over(ctx, subject{aboutState, consistency.Key}, "the comparisons of replicas are stored again")
 }
 
 func (l *loop) storeComparisons(ctx context.Context, s consistency.State) error {
-	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
+	return l.executor.updateState(ctx, func(data map[string]string) {
 		if data[consistency.Key] = s.String(); data[consistency.Key] == "" {
 			delete(data, consistency.Key)
 		}

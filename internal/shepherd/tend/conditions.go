@@ -95,7 +95,7 @@ func sorted(set map[clusterapi.PeerID]bool) []clusterapi.PeerID { return slices.
 
 func stuckTransfers(p topology.ClusterState) []condition {
 	var list []condition
-	for key := range ages(p, nil) {
+	for _, key := range transferKeys(p) {
 		if !p.Live(key.from) || !p.Live(key.to) {
 			list = append(list, key.stuck())
 		}
@@ -196,7 +196,7 @@ func (g *conditions) observe(f Snapshot, p topology.ClusterState, d Decision, dr
 		}
 	}
 	for _, task := range d.Tasks {
-		now[condition{kind: conditionTask, text: task.Text}] = true
+		now[condition{kind: conditionTask, text: task.String()}] = true
 	}
 	for id := range d.Goal.Leaving {
 		now[condition{kind: conditionLeaves, peer: id}] = true
@@ -243,6 +243,6 @@ func (g *conditions) moves(f Snapshot, p topology.ClusterState, d Decision) []pl
 // tasks returns the confirmed tasks of the list.
 func (g *conditions) tasks(f Snapshot, list []Task) []Task {
 	return slices.DeleteFunc(slices.Clone(list), func(c Task) bool {
-		return !g.confirmed[releaseOf(f)] || !g.confirmed[condition{kind: conditionTask, text: c.Text}]
+		return !g.confirmed[releaseOf(f)] || !g.confirmed[condition{kind: conditionTask, text: c.String()}]
 	})
 }

@@ -95,7 +95,7 @@ func TestConditions(t *testing.T) {
 				s.Hold("c", 101, 104)
 				change(s)
 				p := s.State()
-				o := Next(s.f, p, Settings{Strategy: plan.Count})
+				o := Next(s.f, p, s.h, Settings{Strategy: plan.Count})
 				if o.Leaderless {
 					g.leaderless(s.f, p, o.Goal)
 					assert.Empty(t, o.Plan.Moves)
@@ -127,7 +127,7 @@ func TestADropNeedsOneCopyThatIsThereEachTime(t *testing.T) {
 				}
 			}
 			p := s.State()
-			o := Next(s.f, p, Settings{})
+			o := Next(s.f, p, s.h, Settings{})
 			g.observe(s.f, p, o, nil, false)
 			if len(o.Plan.Now()) == 1 && o.Plan.Now()[0].Kind == plan.DropReplica {
 				planned++

@@ -23,9 +23,9 @@ func markVersions(f Snapshot, p topology.ClusterState) []Task {
 		if !known || member.Ordinal != claim.Ordinal || claim.Version.Compare(version) >= 0 {
 			continue
 		}
-		list = append(list, Task{
-			Annotate: map[string]*string{protocol.AnnotationVersion: new(version.String())}, Ordinal: claim.Ordinal,
-			Text: fmt.Sprintf("marking claim %s with Qdrant %s, which all servers run: from now on, no older server starts on it", claim.Name, version),
+		list = append(list, annotateClaim{
+			claim.Ordinal, map[string]*string{protocol.AnnotationVersion: new(version.String())},
+			describe("marking claim %s with Qdrant %s, which all servers run: from now on, no older server starts on it", claim.Name, version),
 		})
 	}
 	if len(list) == 0 || !allThere(f, p) {
@@ -78,7 +78,7 @@ func keepQuotas(f Snapshot, p topology.ClusterState, wanted *clusterapi.Quotas) 
 	if !differ {
 		return nil
 	}
-	return []Task{{Quotas: wanted, Text: "setting the quotas of all servers to " + wanted.String()}}
+	return []Task{setQuotas{*wanted, describe("setting the quotas of all servers to %s", wanted)}}
 }
 
 // ignoredLimits reports the collections whose limit on the disk is gone with the upgrade, as long as a server before

@@ -73,8 +73,9 @@ func TestVersionMarks(t *testing.T) {
 				if got == nil {
 					got = map[int]string{}
 				}
-				got[task.Ordinal] = *task.Annotate[protocol.AnnotationVersion]
-				assert.False(t, task.marks(), "not while shepherd is paused: a person may have removed the mark")
+				mark := task.(annotateClaim)
+				got[mark.ordinal] = *mark.annotations[protocol.AnnotationVersion]
+				assert.False(t, MarksPeer(task), "not while shepherd is paused: a person may have removed the mark")
 			}
 			assert.Equal(t, c.want, got)
 		})

@@ -1,6 +1,7 @@
 package tend
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -25,7 +26,7 @@ const (
 // drainable returns the smallest number of pods to which the StatefulSet may be scaled now. The pods above are drained
 // already, or their drain takes half of their grace periods at most; the other half is for what is slower than
 // expected, or fails and is tried again.
-func drainable(f Snapshot, p topology.ClusterState, s Settings, whole bool) int {
+func drainable(f Snapshot, p topology.ClusterState, h History, s Settings, whole bool) int {
 	least, _ := MinReplicas(p)
 	empty := f.StatefulSet.Replicas
 	for empty > least && drainedAbove(p, empty-1) {
@@ -34,9 +35,9 @@ func drainable(f Snapshot, p topology.ClusterState, s Settings, whole bool) int 
 	if !whole || empty <= least {
 		return empty
 	}
-	fits := drainedInTime(f, p, empty, least)
+	fits := drainedInTime(f, p, h, empty, least)
 	for _, n := range []int{fits, empty - 1} {
-		if fits <= n && n < empty && possible(f, p, s, n) {
+		if fits <= n && n < empty && possible(f, p, h, s, n) {
 			return n
 		}
 	}
@@ -74,8 +75,8 @@ func drainedAbove(p topology.ClusterState, pods int) bool {
 
 // drainedInTime returns the smallest number of pods, from least to pods, above which the drain of all others takes half
 // of their grace periods at most.
-func drainedInTime(f Snapshot, p topology.ClusterState, pods, least int) int {
-	times := drainTimes(f, p)
+func drainedInTime(f Snapshot, p topology.ClusterState, h History, pods, least int) int {
+	times := drainTimes(p, cmp.Or(h.Speed, AssumedSpeed))
 	total, grace := time.Duration(0), time.Duration(math.MaxInt64)
 	for ; pods > least; pods-- {
 		for _, m := range p.Members {
@@ -92,11 +93,7 @@ func drainedInTime(f Snapshot, p topology.ClusterState, pods, least int) int {
 }
 
 // drainTimes returns how long it takes to move the replicas off each peer, one after another.
-func drainTimes(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]time.Duration {
-	speed := f.Speed
-	if speed == 0 {
-		speed = AssumedSpeed
-	}
+func drainTimes(p topology.ClusterState, speed float64) map[clusterapi.PeerID]time.Duration {
 	times := map[clusterapi.PeerID]time.Duration{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
@@ -115,8 +112,8 @@ func TransferTime(bytes int64, speed float64) time.Duration {
 
 // possible reports whether the pods above the number could be drained: the others have room for their shards, and the
 // cluster keeps its quorum.
-func possible(f Snapshot, p topology.ClusterState, s Settings, pods int) bool {
+func possible(f Snapshot, p topology.ClusterState, h History, s Settings, pods int) bool {
 	f.StatefulSet.Replicas, f.Scale, f.DesiredReplicas = pods, protocol.ScaleRequest{}, 0
-	d := Next(f, p, s)
+	d := Next(f, p, h, s)
 	return d.Held == "" && len(d.Plan.Blocked) == 0
 }

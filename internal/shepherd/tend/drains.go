@@ -27,15 +27,15 @@ type drain struct {
 func (l *loop) reportDrains(ctx context.Context, p topology.ClusterState, leaving map[clusterapi.PeerID]bool) {
 	for _, id := range slices.Sorted(maps.Keys(leaving)) {
 		left := len(p.Replicas(id))
-		d, known := l.drains[id]
+		d, known := l.reporter.drains[id]
 		if !known && !l.conditions.confirmed[condition{kind: conditionLeaves, peer: id}] {
 			continue
 		}
 		if !known {
 			d = &drain{name: p.Name(id), began: p.At, all: left, left: left}
-			l.drains[id] = d
-			l.metrics.drains.WithLabelValues(started).Inc()
-			l.record(ctx, slog.LevelInfo, "DrainStarted", fmt.Sprintf("draining %s, which leaves the cluster: %d replicas", d.name, left))
+			l.reporter.drains[id] = d
+			l.reporter.metrics.drains.WithLabelValues(started).Inc()
+			l.reporter.record(ctx, slog.LevelInfo, "DrainStarted", fmt.Sprintf("draining %s, which leaves the cluster: %d replicas", d.name, left))
 			continue
 		}
 		if left != d.left {
@@ -44,7 +44,7 @@ func (l *loop) reportDrains(ctx context.Context, p topology.ClusterState, leavin
 		}
 		l.recordFailedDrain(ctx, p, id, d)
 	}
-	for id, d := range l.drains {
+	for id, d := range l.reporter.drains {
 		if leaving[id] || !l.conditions.confirmed[condition{kind: conditionStays, peer: id}] {
 			continue
 		}
@@ -53,14 +53,14 @@ func (l *loop) reportDrains(ctx context.Context, p topology.ClusterState, leavin
 		case d.failed:
 			l.options.Log.InfoContext(ctx, "a peer whose drain failed is no longer leaving", "peer", d.name, "removed", !KnownByOthers(p, id))
 		case KnownByOthers(p, id):
-			l.metrics.drains.WithLabelValues(turnedRound).Inc()
-			l.record(ctx, slog.LevelInfo, "DrainTurnedRound", fmt.Sprintf("%s no longer leaves: its drain ended with %d of %d replicas left, after %.1f seconds",
+			l.reporter.metrics.drains.WithLabelValues(turnedRound).Inc()
+			l.reporter.record(ctx, slog.LevelInfo, "DrainTurnedRound", fmt.Sprintf("%s no longer leaves: its drain ended with %d of %d replicas left, after %.1f seconds",
 				d.name, len(p.Replicas(id)), d.all, seconds))
 		default:
-			l.metrics.drains.WithLabelValues(finished).Inc()
-			l.record(ctx, slog.LevelInfo, "DrainFinished", fmt.Sprintf("drained %s of %d replicas in %.1f seconds, and removed it from the cluster", d.name, d.all, seconds))
+			l.reporter.metrics.drains.WithLabelValues(finished).Inc()
+			l.reporter.record(ctx, slog.LevelInfo, "DrainFinished", fmt.Sprintf("drained %s of %d replicas in %.1f seconds, and removed it from the cluster", d.name, d.all, seconds))
 		}
-		delete(l.drains, id)
+		delete(l.reporter.drains, id)
 	}
 }
 
@@ -71,7 +71,7 @@ func (l *loop) recordFailedDrain(ctx context.Context, p topology.ClusterState, i
 	_, running := l.snapshot.Pod(m.Ordinal)
 	switch {
 	case d.failed && (running || m.Answers):
-		delete(l.drains, id)
+		delete(l.reporter.drains, id)
 	case m.Ordinal < l.snapshot.StatefulSet.Replicas: // the pod only restarts: it runs until the StatefulSet is scaled down
 	case !d.failed && !running && !m.Answers && d.left > 0:
 		d.failed = true
@@ -79,8 +79,8 @@ func (l *loop) recordFailedDrain(ctx context.Context, p topology.ClusterState, i
 		for _, r := range p.Replicas(id) {
 			names = append(names, plan.ShardName{Collection: r.Collection, Shard: r.Shard}.String())
 		}
-		l.metrics.drains.WithLabelValues(failed).Inc()
-		l.record(ctx, slog.LevelWarn, "DrainFailed", fmt.Sprintf("the pod of %s is gone, and %d of %d replicas are left on its volume: %s; scaling up to %d brings them back",
+		l.reporter.metrics.drains.WithLabelValues(failed).Inc()
+		l.reporter.record(ctx, slog.LevelWarn, "DrainFailed", fmt.Sprintf("the pod of %s is gone, and %d of %d replicas are left on its volume: %s; scaling up to %d brings them back",
 			d.name, d.left, d.all, FirstNames(names, MostNames), m.Ordinal+1))
 	}
 }
@@ -106,7 +106,7 @@ type rebalance struct {
 
 // reportRebalance logs the end of a rebalance: it is finished, or something more urgent interrupted it.
 func (l *loop) reportRebalance(ctx context.Context, p topology.ClusterState, o Decision) {
-	r := l.rebalance
+	r := l.reporter.rebalance
 	if r == nil || l.snapshot.Comparisons.Balancing() {
 		return
 	}
@@ -124,8 +124,8 @@ func (l *loop) reportRebalance(ctx context.Context, p topology.ClusterState, o D
 	if o.Goal.Strategy != l.options.Settings.Strategy || len(o.Plan.Moves) > 0 || len(o.Plan.Blocked) > 0 {
 		result, word = interrupted, "rebalancing was interrupted"
 	}
-	l.rebalance = nil
-	l.metrics.rebalances.WithLabelValues(result).Inc()
-	l.record(ctx, slog.LevelInfo, "Rebalance"+map[string]string{finished: "Finished", interrupted: "Interrupted"}[result],
+	l.reporter.rebalance = nil
+	l.reporter.metrics.rebalances.WithLabelValues(result).Inc()
+	l.reporter.record(ctx, slog.LevelInfo, "Rebalance"+map[string]string{finished: "Finished", interrupted: "Interrupted"}[result],
 		fmt.Sprintf("%s: %d moves, %d bytes, %.1f seconds", word, r.moves, r.bytes, p.At.Sub(r.began).Seconds()))
 }

@@ -10,14 +10,59 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
+// reporter writes tend's log, Events and metrics.
+type reporter struct {
+	log     *slog.Logger
+	metrics *metrics
+	outbox  *outbox
+	// said is the last text of each subject: a log that repeats every observation hides what is new.
+	said      map[subject]string
+	notes     act.Confirm[string]
+	reported  map[string]reportedNote // by keyOf
+	drains    map[clusterapi.PeerID]*drain
+	rebalance *rebalance
+}
+
+func newReporter(o Options) (*reporter, error) {
+	m, err := newMetrics(o.Registerer)
+	if err != nil {
+		return nil, err
+	}
+	if o.DryRun {
+		o.Events = nil
+	}
+	return &reporter{
+		log: o.Log, metrics: m, outbox: &outbox{events: o.Events, waiting: make(chan event, eventsWaiting), lost: m.eventsLost, log: o.Log},
+		said: map[subject]string{}, notes: act.Confirm[string]{Needed: o.Confirm}, reported: map[string]reportedNote{}, drains: map[clusterapi.PeerID]*drain{},
+	}, nil
+}
+
+// say logs the text unless it is the last text that was logged for the subject.
+func (r *reporter) say(ctx context.Context, s subject, level slog.Level, text string, attributes ...any) {
+	if r.said[s] != text {
+		r.said[s] = text
+		r.log.Log(ctx, level, text, attributes...)
+	}
+}
+
+// over forgets the last text of a subject, and logs text if there was one.
+func (r *reporter) over(ctx context.Context, s subject, text string, attributes ...any) {
+	if _, said := r.said[s]; said {
+		delete(r.said, s)
+		r.log.InfoContext(ctx, text, attributes...)
+	}
+}
+
 // record logs something that happened and has an Event written.
-func (l *loop) record(ctx context.Context, level slog.Level, reason, text string) {
-	l.options.Log.Log(ctx, level, text, "reason", reason)
-	if l.options.Events != nil && !l.options.DryRun {
-		l.outbox.put(event{level >= slog.LevelWarn, reason, text})
+func (r *reporter) record(ctx context.Context, level slog.Level, reason, text string) {
+	r.log.Log(ctx, level, text, "reason", reason)
+	if r.outbox.events != nil {
+		r.outbox.put(event{level >= slog.LevelWarn, reason, text})
 	}
 }
 
@@ -35,10 +80,10 @@ type reportedNote struct {
 	at   time.Time
 }
 
-// key tells notes apart.
-func (n Note) key() string { return n.Reason + ": " + cmp.Or(n.Subject, n.Text) }
+// keyOf tells notes apart.
+func keyOf(n Note) string { return n.Reason + ": " + cmp.Or(n.Subject, n.Text) }
 
-func (n Note) level() slog.Level {
+func levelOf(n Note) slog.Level {
 	if n.Warning {
 		return slog.LevelWarn
 	}
@@ -47,94 +92,94 @@ func (n Note) level() slog.Level {
 
 // recordNotes records a note once after it was seen several times, and logs its end. Of the notes with one reason it
 // records the first few, and one line that there are more.
-func (l *loop) recordNotes(ctx context.Context, d Decision) {
+func (r *reporter) recordNotes(ctx context.Context, d Decision) {
 	var keys, reasons []string
 	current := map[string]Note{}
 	byReason := map[string][]Note{}
 	for _, n := range d.Notes {
-		if _, twice := current[n.key()]; twice {
+		if _, twice := current[keyOf(n)]; twice {
 			continue
 		}
-		current[n.key()] = n
-		keys = append(keys, n.key())
+		current[keyOf(n)] = n
+		keys = append(keys, keyOf(n))
 		if byReason[n.Reason] == nil {
 			reasons = append(reasons, n.Reason)
 		}
 		byReason[n.Reason] = append(byReason[n.Reason], n)
 	}
-	confirmed := l.notes.Observe(keys...)
-	l.forgetNotes(ctx, current)
+	confirmed := r.notes.Observe(keys...)
+	r.forgetNotes(ctx, current)
 	for _, reason := range reasons {
-		told, untold := 0, []Note(nil)
+		reported, unreported := 0, []Note(nil)
 		for _, n := range byReason[reason] {
-			if last, said := l.reported[n.key()]; said {
-				told++
+			if last, said := r.reported[keyOf(n)]; said {
+				reported++
 				if last.text != n.Text && time.Since(last.at) >= reportAgain {
-					l.reportNote(ctx, n)
+					r.reportNote(ctx, n)
 				}
-			} else if confirmed[n.key()] {
-				untold = append(untold, n)
+			} else if confirmed[keyOf(n)] {
+				unreported = append(unreported, n)
 			}
 		}
-		for _, n := range untold[:min(len(untold), max(0, notesReported-told))] {
-			l.reportNote(ctx, n)
+		for _, n := range unreported[:min(len(unreported), max(0, notesReported-reported))] {
+			r.reportNote(ctx, n)
 		}
-		if more := told + len(untold) - notesReported; more > 0 {
-			l.reportMore(ctx, reason, more, untold[len(untold)-1].level())
+		if more := reported + len(unreported) - notesReported; more > 0 {
+			r.reportMore(ctx, reason, more, levelOf(unreported[len(unreported)-1]))
 		} else {
-			delete(l.once.said, "more/"+reason)
+			delete(r.said, subject{aboutNotes, reason})
 		}
 	}
 }
 
-func (l *loop) reportNote(ctx context.Context, n Note) {
-	l.reported[n.key()] = reportedNote{n.Text, time.Now()}
-	l.record(ctx, n.level(), n.Reason, n.Text)
+func (r *reporter) reportNote(ctx context.Context, n Note) {
+	r.reported[keyOf(n)] = reportedNote{n.Text, time.Now()}
+	r.record(ctx, levelOf(n), n.Reason, n.Text)
 }
 
 // reportMore records once that there are more notes of a reason than are reported one by one.
-func (l *loop) reportMore(ctx context.Context, reason string, more int, level slog.Level) {
-	if _, said := l.once.said["more/"+reason]; said {
+func (r *reporter) reportMore(ctx context.Context, reason string, more int, level slog.Level) {
+	if _, said := r.said[subject{aboutNotes, reason}]; said {
 		return
 	}
-	l.once.said["more/"+reason] = reason
-	l.record(ctx, level, reason, fmt.Sprintf("and %d more like these; shepherd status has them all", more))
+	r.said[subject{aboutNotes, reason}] = reason
+	r.record(ctx, level, reason, fmt.Sprintf("and %d more like these; shepherd status has them all", more))
 }
 
 // forgetNotes logs which recorded notes are over.
-func (l *loop) forgetNotes(ctx context.Context, current map[string]Note) {
-	for _, key := range slices.Sorted(maps.Keys(l.reported)) {
+func (r *reporter) forgetNotes(ctx context.Context, current map[string]Note) {
+	for _, key := range slices.Sorted(maps.Keys(r.reported)) {
 		if _, still := current[key]; !still {
-			l.options.Log.InfoContext(ctx, "resolved: "+l.reported[key].text)
-			delete(l.reported, key)
+			r.log.InfoContext(ctx, "resolved: "+r.reported[key].text)
+			delete(r.reported, key)
 		}
 	}
 }
 
-func (l *loop) reportHeld(ctx context.Context, d Decision) {
+func (r *reporter) reportHeld(ctx context.Context, d Decision) {
 	if d.Held == "" {
-		l.once.over(ctx, "held", "changes resume")
+		r.over(ctx, subject{aboutLoop, "held"}, "changes resume")
 		return
 	}
-	l.once.say(ctx, "held", slog.LevelWarn, "nothing is changed: "+d.Held)
+	r.say(ctx, subject{aboutLoop, "held"}, slog.LevelWarn, "nothing is changed: "+d.Held)
 }
 
 // recordSilent counts each observation at which a server does not answer, and logs it once. The text of the error may change
 // between observations, for example by a port number, so only a refused key is logged differently.
-func (l *loop) recordSilent(ctx context.Context, p topology.ClusterState) {
+func (r *reporter) recordSilent(ctx context.Context, p topology.ClusterState) {
 	var silent []string
 	for _, s := range p.Silent {
-		l.metrics.failures.WithLabelValues(targetQdrant).Inc()
+		r.metrics.failures.WithLabelValues(targetQdrant).Inc()
 		text, level := "a server does not answer", slog.LevelInfo
 		if s.Cause == topology.RefusedKey {
 			text, level = "a server refuses the API key", slog.LevelWarn
 		}
 		silent = append(silent, s.Pod)
-		l.once.say(ctx, "silent/"+s.Pod, level, text, "pod", s.Pod, "error", s.Err)
+		r.say(ctx, subject{aboutServer, s.Pod}, level, text, "pod", s.Pod, "error", s.Err)
 	}
-	for _, pod := range l.once.subjects("silent/") {
-		if !slices.Contains(silent, pod) {
-			l.once.over(ctx, "silent/"+pod, "the server answers again or is no longer expected", "pod", pod)
+	for s := range r.said {
+		if s.kind == aboutServer && !slices.Contains(silent, s.name) {
+			r.over(ctx, s, "the server answers again or is no longer expected", "pod", s.name)
 		}
 	}
 }
@@ -143,24 +188,24 @@ func (l *loop) recordSilent(ctx context.Context, p topology.ClusterState) {
 const plannedReported = 100
 
 // recordPlan logs the changes that would be made if they were allowed.
-func (l *loop) recordPlan(ctx context.Context, d Decision) {
+func (r *reporter) recordPlan(ctx context.Context, d Decision) {
 	lines := make([]string, 0, len(d.Plan.Moves)+len(d.Tasks))
 	for _, m := range d.Plan.Moves {
 		lines = append(lines, fmt.Sprintf("%s (%s, %d bytes)", m.String(), m.Why, m.Bytes))
 	}
 	for _, task := range d.Tasks {
-		lines = append(lines, task.Text)
+		lines = append(lines, task.String())
 	}
 	if len(lines) == 0 {
-		l.once.over(ctx, "plan", "no changes planned")
+		r.over(ctx, subject{aboutLoop, "plan"}, "no changes planned")
 		return
 	}
 	if more := len(lines) - plannedReported; more > 0 {
 		lines = append(lines[:plannedReported], fmt.Sprintf("and %d more", more))
 	}
 	text := strings.Join(lines, "\n")
-	if l.once.said["plan"] != text {
-		l.once.said["plan"] = text
-		l.options.Log.InfoContext(ctx, "planned changes", "moves", lines)
+	if r.said[subject{aboutLoop, "plan"}] != text {
+		r.said[subject{aboutLoop, "plan"}] = text
+		r.log.InfoContext(ctx, "planned changes", "moves", lines)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -41,17 +40,6 @@ type Snapshot struct {
 	PendingReplacements plan.PendingReplacements
 	// Comparisons are the replicas that have yet to be compared, and those that differ.
 	Comparisons consistency.State
-	// Avoid are the targets to which a transfer failed a short while ago. This process knows them, not Kubernetes.
-	Avoid map[plan.ShardName]map[clusterapi.PeerID]bool
-	// Arrived are the bytes that each peer has received since its free space was measured. This process knows them too.
-	Arrived map[clusterapi.PeerID]int64
-	// Relieve are the peers that have been over their quotas for long, Filled those that were a short while ago. This
-	// process knows them too.
-	Relieve, Filled map[clusterapi.PeerID]bool
-	// Copying is true while a backup, a restore or a volume snapshot runs.
-	Copying bool
-	// Speed is how many bytes of a shard a transfer moves in a second, as this process has seen; 0 if it has seen none.
-	Speed float64
 	// State is the data of the state ConfigMap; nil if it could not be read.
 	State map[string]string
 	// NoState says why the state ConfigMap could not be read. Then it is unknown which losses are accepted, and none
@@ -126,6 +114,7 @@ func Targets(f Snapshot, pod func(ordinal int) string, peer func(pod string) Pee
 	return targets
 }
 
+// Pod returns the pod of an ordinal.
 func (f Snapshot) Pod(ordinal int) (kube.Pod, bool) {
 	for _, p := range f.Pods {
 		if p.Ordinal == ordinal {

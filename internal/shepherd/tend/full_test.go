@@ -24,7 +24,7 @@ func TestAFullPeerIsNoTarget(t *testing.T) {
 	s := upgraded(ninety)
 	s.fill(2)
 	s.Hold("c", 101)
-	o := Next(s.f, s.State(), Settings{Strategy: plan.Count})
+	o := Next(s.f, s.State(), s.h, Settings{Strategy: plan.Count})
 	assert.True(t, o.Goal.Full[103] && !o.Goal.Full[102])
 	assert.Equal(t, clusterapi.PeerID(102), o.Plan.Moves[0].To)
 	assert.Equal(t, []Note{{Reason: PeerFull, Subject: "peer 103 (q-2)", Warning: true, Text: "peer 103 (q-2) is over its quota of disk and takes no more data; it serves reads. " +

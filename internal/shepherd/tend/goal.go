@@ -13,11 +13,11 @@ import (
 
 // Goals returns the goal for the cluster, the tasks in Kubernetes, and the notes for operators. If the peer of a wanted
 // pod does not answer, it is restarting or down; its replicas still count.
-func Goals(f Snapshot, p topology.ClusterState, s Settings) (plan.Goal, []Task, []Note) {
+func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goal, []Task, []Note) {
 	w := plan.Goal{
 		Leaving: map[clusterapi.PeerID]bool{}, Running: map[clusterapi.PeerID]bool{}, Lost: map[clusterapi.PeerID]bool{}, Targets: map[clusterapi.PeerID]bool{},
 		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, PendingReplacements: f.PendingReplacements,
-		Avoid: f.Avoid, Room: room(f, p), Full: map[clusterapi.PeerID]bool{}, Relieve: f.Relieve, Filled: f.Filled,
+		Avoid: h.Avoid, Room: room(f, p, h), Full: map[clusterapi.PeerID]bool{}, Relieve: h.Relieve, Filled: h.Filled,
 		Received: f.Comparisons.Received(), Differing: f.Comparisons.Differing(),
 	}
 	for _, m := range p.Members {
@@ -32,7 +32,7 @@ func Goals(f Snapshot, p topology.ClusterState, s Settings) (plan.Goal, []Task, 
 	w.Repair = true
 	// Without the zones, balancing would undo the spread over them, and without the ConfigMap or the autoscaler it
 	// would refill a pod that is to be drained. What must be copied is copied all the same.
-	if calm(f) && !f.Copying && f.zonesKnown() && f.NoState == "" && f.NoAutoscaler == "" && s.Strategy != "" {
+	if calm(f) && !h.Copying && f.zonesKnown() && f.NoState == "" && f.NoAutoscaler == "" && s.Strategy != "" {
 		w.Strategy = s.Strategy
 	}
 	staying, givenUp := f.StatefulSet.Replicas, f.givenUpPeers()

@@ -21,6 +21,7 @@ import (
 type scene struct {
 	*clustertest.Cluster
 	f Snapshot
+	h History
 }
 
 func wellScene(n int) *scene {
@@ -148,18 +149,18 @@ func TestGoals(t *testing.T) {
 		},
 		{
 			name: "pods that a person wants to go are drained while they run", strategy: plan.Count, repair: true, leaving: peers(103), target: peers(101, 102),
-			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{3, 2} },
+			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{From: 3, To: 2} },
 			notes:  []string{"Scaling: scaling down from 3 to 2: the pods above are drained first, and run until then"},
 		},
 		{
 			name: "not if a collection needs them", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
-			change: func(s *scene) { s.f.Scale, s.Factor = protocol.ScaleRequest{3, 1}, 2 },
+			change: func(s *scene) { s.f.Scale, s.Factor = protocol.ScaleRequest{From: 3, To: 1}, 2 },
 			notes: []string{"ScaleBlocked: not scaling down from 3 to 1: a collection has a replication factor of 2, which needs as many peers; " +
 				"cancel it with shepherd scale --cancel, or lower the factor"},
 		},
 		{
 			name: "nor if somebody else has changed the number of pods", strategy: plan.Count, repair: true, target: peers(101, 102, 103),
-			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{5, 2} },
+			change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{From: 5, To: 2} },
 		},
 		{
 			name: "a stop that a person forces", strategy: plan.None, repair: true, target: peers(101, 103),
@@ -246,7 +247,7 @@ func TestGoals(t *testing.T) {
 			if c.settings.Strategy == "" {
 				c.settings.Strategy = plan.Count
 			}
-			w, _, notes := Goals(s.f, s.State(), c.settings)
+			w, _, notes := Goals(s.f, s.State(), s.h, c.settings)
 			assert.Equal(t, orEmpty(c.leaving), w.Leaving, "leaving")
 			assert.Equal(t, orEmpty(c.lost), w.Lost, "lost")
 			assert.Equal(t, orEmpty(c.target), w.Targets, "targets")
@@ -272,7 +273,7 @@ func TestZones(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
 	s.f.Pods[0].Zone, s.f.Pods[2].Zone = "a", "b"
-	w, _, _ := Goals(s.f, s.State(), Settings{})
+	w, _, _ := Goals(s.f, s.State(), s.h, Settings{})
 	assert.Equal(t, map[clusterapi.PeerID]string{101: "a", 103: "b"}, w.Zones)
 }
 
@@ -450,10 +451,10 @@ func TestTasks(t *testing.T) {
 			if c.change != nil {
 				c.change(s)
 			}
-			_, tasks, _ := Goals(s.f, s.State(), Settings{})
+			_, tasks, _ := Goals(s.f, s.State(), s.h, Settings{})
 			var texts []string
 			for _, task := range tasks {
-				texts = append(texts, task.Text)
+				texts = append(texts, task.String())
 			}
 			assert.Equal(t, c.want, texts)
 		})
@@ -532,39 +533,39 @@ func TestAForcedRemovalMarksNothing(t *testing.T) {
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "c"}: true}
 	p := s.State()
 	assert.Empty(t, tasks(s.f, p, Settings{}), "neither a drained claim nor a settled loss")
-	guard := Guarding(s.f, p, Settings{})
+	guard := Guarding(s.f, p, s.h, Settings{})
 	assert.False(t, guard.Whole)
 	assert.Contains(t, guard.Reason, "shards are not whole: shard c/0 has no replica on any peer")
-	o := Next(s.f, p, Settings{Strategy: plan.Count})
+	o := Next(s.f, p, s.h, Settings{Strategy: plan.Count})
 	assert.Contains(t, o.Notes, Note{Reason: Blocked, Subject: "0 no-source", Text: "shard c/0 has 0 of 2 copies, and none is Active on a peer that answers", Warning: true, Count: 1})
 }
 
 func TestGuarding(t *testing.T) {
 	t.Parallel()
 	s := wellScene(3)
-	assert.Equal(t, protocol.Guard{2, true, "collection c has a replication factor of 2, which needs as many peers", 2, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{MinReplicas: 2, Whole: true, Reason: "collection c has a replication factor of 2, which needs as many peers", Drainable: 2}, Guarding(s.f, s.State(), s.h, Settings{}))
 	s = wellScene(3)
 	s.Factor = 1
-	assert.Equal(t, protocol.Guard{1, true, "one peer is enough for all collections", 2, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{MinReplicas: 1, Whole: true, Reason: "one peer is enough for all collections", Drainable: 2}, Guarding(s.f, s.State(), s.h, Settings{}))
 	s = wellScene(3)
 	s.Silence(1)
-	assert.Equal(t, protocol.Guard{2, false, "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", 3, ""}, Guarding(s.f, s.State(), Settings{}))
+	assert.Equal(t, protocol.Guard{MinReplicas: 2, Whole: false, Reason: "shards are not whole: shard c/0 has a replica on peer 102 (q-1), which does not answer", Drainable: 3}, Guarding(s.f, s.State(), s.h, Settings{}))
 	s = wellScene(3)
 	s.Silence(1)
 	s.Silence(2)
-	guard := Guarding(s.f, s.State(), Settings{})
+	guard := Guarding(s.f, s.State(), s.h, Settings{})
 	assert.False(t, guard.Whole)
 	assert.Contains(t, guard.Reason, "the cluster cannot decide: ")
 	s = wellScene(3)
 	s.garble(1)
-	unknown := protocol.Guard{2, false, "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", 0, ""}
-	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}))
+	unknown := protocol.Guard{MinReplicas: 2, Whole: false, Reason: "it is unknown which peer a claim belongs to: reading claim qdrant-storage-q-1: so it is", Drainable: 0}
+	assert.Equal(t, unknown, Guarding(s.f, s.State(), s.h, Settings{}))
 	s.f.StatefulSet.Replicas = 1
-	assert.Equal(t, unknown, Guarding(s.f, s.State(), Settings{}), "its pod leaves")
+	assert.Equal(t, unknown, Guarding(s.f, s.State(), s.h, Settings{}), "its pod leaves")
 	s.f.Pods = s.f.Pods[:1]
-	assert.True(t, Guarding(s.f, s.State(), Settings{}).Whole, "no pod has it")
+	assert.True(t, Guarding(s.f, s.State(), s.h, Settings{}).Whole, "no pod has it")
 	data := map[string]string{protocol.KeyMinReplicas: "2", protocol.KeyDrainable: "2"}
-	closedGuard(protocol.Guard{}, errors.New("so it is")).Write(data)
+	ClosedGuard(protocol.Guard{}, errors.New("so it is")).Write(data)
 	assert.Equal(t, map[string]string{protocol.KeyMinReplicas: "2", protocol.KeyWhole: "false", protocol.KeyReason: "shepherd cannot read the release: so it is"}, data)
 }
 
@@ -599,7 +600,7 @@ func TestRoom(t *testing.T) {
 	s := wellScene(3)
 	s.f.Claims[0].Free, s.f.Claims[0].Size = 10, 100
 	s.f.Claims[1].Free, s.f.Claims[1].Size, s.f.Claims[1].Peer = 20, 100, 999
-	w, _, _ := Goals(s.f, s.State(), Settings{})
+	w, _, _ := Goals(s.f, s.State(), s.h, Settings{})
 	assert.Equal(t, map[clusterapi.PeerID]plan.Room{101: {Known: true, Free: 10, Size: 100}}, w.Room)
 }
 
@@ -622,8 +623,8 @@ func TestWhatHasArrivedIsNoRoom(t *testing.T) {
 	// move carries out all moves that there is room for, one after another.
 	move := func() (moved int) {
 		for {
-			s.f.Arrived = v.arrived(s.f, p)
-			now := Next(s.f, p, Settings{Strategy: plan.Count, Limit: 1}).Plan.Now()
+			s.h.Arrived = v.arrived(s.f, p)
+			now := Next(s.f, p, s.h, Settings{Strategy: plan.Count, Limit: 1}).Plan.Now()
 			if len(now) == 0 {
 				return moved
 			}

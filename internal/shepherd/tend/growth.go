@@ -2,11 +2,7 @@ package tend
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"log/slog"
-	"slices"
-	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -63,36 +59,22 @@ func resizes(f Snapshot, p topology.ClusterState, s Settings) []Task {
 	}
 	for _, v := range f.Volumes {
 		if pod, running := f.Pod(v.Ordinal); running && pod.Created.Before(v.ResizePending) && p.At.Sub(v.ResizePending) >= s.ResizeRestartAfter {
-			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that the file system of claim %s grows", pod.Name, v.Claim)}}
+			return []Task{deletePod{pod: pod, description: describe("deleting pod %s so that the file system of claim %s grows", pod.Name, v.Claim)}}
 		}
 	}
 	return nil
 }
 
-// grow raises the requests of claims to the sizes of their templates. It needs no cluster state of the cluster: servers whose
-// volumes are full may not answer.
-func (l *loop) grow(ctx context.Context) {
-	f := l.snapshot
-	if !l.options.Settings.Grow || l.options.DryRun || f.StatefulSet.Paused || Stopping(f.StatefulSet) != "" {
-		return
+// Growth returns the tasks that raise the requests of claims to the sizes of their templates. They need neither the state
+// of the cluster nor confirmation: servers whose volumes are full may not answer.
+func Growth(f Snapshot, s Settings) (list []Task) {
+	if !s.Grow || f.StatefulSet.Paused || Stopping(f.StatefulSet) != "" {
+		return nil
 	}
-	due := slices.DeleteFunc(slices.Clone(f.Volumes), func(v kube.Volume) bool { return !f.tooSmall(v) || l.retries.waits("grow "+v.Claim, time.Now()) })
-	for _, v := range due[:min(len(due), growAtOnce)] {
-		subject, size := "grow "+v.Claim, f.StatefulSet.Template(v.Template).Size
-		// The snapshot shows the result a moment later; do not repeat it until then.
-		l.retries.failed(subject, time.Now())
-		err := l.allowed(ctx)
-		if err == nil {
-			err = l.options.Kubernetes.Grow(ctx, v, size)
+	for _, v := range f.Volumes {
+		if size := f.StatefulSet.Template(v.Template).Size; f.tooSmall(v) {
+			list = append(list, growClaim{v, size, describe("growing claim %s from %s to %s", v.Claim, kube.Quantity(v.Requested), kube.Quantity(size))})
 		}
-		if err != nil {
-			l.once.say(ctx, subject, slog.LevelWarn, err.Error())
-			continue
-		}
-		delete(l.once.said, subject)
-		l.record(ctx, slog.LevelInfo, "ClaimGrows", fmt.Sprintf("growing claim %s from %s to %s", v.Claim, kube.Quantity(v.Requested), kube.Quantity(size)))
 	}
+	return list
 }
-
-// growAtOnce bounds the calls of one observation.
-const growAtOnce = 10

@@ -3,11 +3,11 @@ package tend
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -28,7 +28,7 @@ func MinReplicas(p topology.ClusterState) (least int, greediest string) {
 }
 
 // Guarding derives the limits for scaling down from the snapshot and a cluster state.
-func Guarding(f Snapshot, p topology.ClusterState, s Settings) protocol.Guard {
+func Guarding(f Snapshot, p topology.ClusterState, h History, s Settings) protocol.Guard {
 	least, greediest := MinReplicas(p)
 	g := protocol.Guard{MinReplicas: least}
 	if ok, why := p.Quorum(); !ok {
@@ -50,7 +50,7 @@ func Guarding(f Snapshot, p topology.ClusterState, s Settings) protocol.Guard {
 	}
 	whole, reasons := f.Whole(p)
 	g.Whole = whole
-	g.Drainable = drainable(f, p, s, whole)
+	g.Drainable = drainable(f, p, h, s, whole)
 	switch {
 	case !whole:
 		g.Reason = "shards are not whole: " + strings.Join(reasons[:min(len(reasons), reasonLimit)], "; ")
@@ -65,10 +65,17 @@ func Guarding(f Snapshot, p topology.ClusterState, s Settings) protocol.Guard {
 	return g
 }
 
-// closedGuard is the guard while the release cannot be read. What was last known of it may no longer be true, except the
+// ClosedGuard is the guard while the release cannot be read. What was last known of it may no longer be true, except the
 // smallest number of replicas, which only a change of a collection changes.
-func closedGuard(g protocol.Guard, err error) protocol.Guard {
+func ClosedGuard(g protocol.Guard, err error) protocol.Guard {
 	return protocol.Guard{MinReplicas: g.MinReplicas, Reason: "shepherd cannot read the release: " + err.Error()}
+}
+
+// guardState is what the loop remembers of the guard.
+type guardState struct {
+	last    protocol.Guard
+	written time.Time
+	allows  act.Confirm[string]
 }
 
 // guardSentence is how often a changed sentence alone is written.
@@ -82,19 +89,14 @@ func (l *loop) reconcileGuard(ctx context.Context, g protocol.Guard, now time.Ti
 	if !ready {
 		return
 	}
-	l.guard = g
+	l.guard.last = g
 	values, sentence := g.Written(l.snapshot.State)
-	if values && (sentence || now.Sub(l.guarded) < guardSentence) || l.retries.waits("guard", now) || l.options.Leading != nil && !l.options.Leading() {
+	if values && (sentence || now.Sub(l.guard.written) < guardSentence) {
 		return
 	}
-	if err := l.options.Store.UpdateState(ctx, g.Write); err != nil {
-		l.retries.failed("guard", time.Now())
-		l.once.say(ctx, "guard", slog.LevelWarn, "writing the ConfigMap of the guard: "+err.Error())
-		return
+	if l.executor.store(ctx, "the ConfigMap of the guard", g.Write) {
+		l.guard.written = now
 	}
-	l.retries.worked("guard")
-	l.once.over(ctx, "guard", "the ConfigMap of the guard is written again")
-	l.guarded = now
 }
 
 // loosened returns the guard with what several observations have allowed. ready is false while all shards are whole,
@@ -109,7 +111,7 @@ func (l *loop) loosened(g protocol.Guard) (confirmed protocol.Guard, ready bool)
 			allowed = append(allowed, strconv.Itoa(n))
 		}
 	}
-	seen := l.allows.Observe(allowed...)
+	seen := l.guard.allows.Observe(allowed...)
 	if g.Whole && !seen[protocol.KeyWhole] {
 		return g, false
 	}

@@ -91,5 +91,6 @@ func lostNode(f Snapshot, p topology.ClusterState, s Settings) step {
 		return note(true, "%d peers were replaced without a person in the last day; replace this one with shepherd replace %s", unattendedPerDay, m.Pod)
 	}
 	r.Unattended = true
-	return step{tasks: []Task{{Replace: &r, Text: fmt.Sprintf("replacing %s: node %s with its volume has been away for %s", m, f.Stranded.Node.Name, s.LostNodeAfter)}}}
+	store := func(data map[string]string) { r.Store(data, p.At) }
+	return step{tasks: []Task{updateState{"ReplacementStarted", store, describe("replacing %s: node %s with its volume has been away for %s", m, f.Stranded.Node.Name, s.LostNodeAfter)}}}
 }

@@ -2,9 +2,7 @@ package tend
 
 import (
 	"context"
-	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -19,10 +17,10 @@ func (l *loop) storePendingReplacement(ctx context.Context, m plan.Move) error {
 	if m.Instead == 0 && !l.snapshot.PendingReplacements.Clone().Add(m) {
 		return nil
 	}
-	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
-		made := protocol.ParsePendingReplacements(data[protocol.KeyPendingReplacements])
-		if made.Add(m) {
-			data[protocol.KeyPendingReplacements] = protocol.FormatPendingReplacements(made)
+	return l.executor.updateState(ctx, func(data map[string]string) {
+		pending := protocol.ParsePendingReplacements(data[protocol.KeyPendingReplacements])
+		if pending.Add(m) {
+			data[protocol.KeyPendingReplacements] = protocol.FormatPendingReplacements(pending)
 		}
 	})
 }
@@ -33,20 +31,13 @@ func (l *loop) settlePendingReplacements(ctx context.Context, p topology.Cluster
 	busy := func(name plan.ShardName) bool {
 		return slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Shard == name })
 	}
-	if !l.snapshot.PendingReplacements.Clone().Settle(p, busy) || l.retries.waits(protocol.KeyPendingReplacements, time.Now()) {
+	if !l.snapshot.PendingReplacements.Clone().Settle(p, busy) {
 		return
 	}
-	err := l.options.Store.UpdateState(ctx, func(data map[string]string) {
-		made := protocol.ParsePendingReplacements(data[protocol.KeyPendingReplacements])
-		if made.Settle(p, busy) {
-			data[protocol.KeyPendingReplacements] = protocol.FormatPendingReplacements(made)
+	l.executor.store(ctx, "the list of pending replacements", func(data map[string]string) {
+		pending := protocol.ParsePendingReplacements(data[protocol.KeyPendingReplacements])
+		if pending.Settle(p, busy) {
+			data[protocol.KeyPendingReplacements] = protocol.FormatPendingReplacements(pending)
 		}
 	})
-	if err != nil {
-		l.retries.failed(protocol.KeyPendingReplacements, time.Now())
-		l.once.say(ctx, protocol.KeyPendingReplacements, slog.LevelWarn, "writing which copies have replaced others: "+err.Error())
-		return
-	}
-	l.retries.worked(protocol.KeyPendingReplacements)
-	l.once.over(ctx, protocol.KeyPendingReplacements, "it is written again which copies have replaced others")
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -100,7 +99,7 @@ const (
 )
 
 // show sets all gauges from one observation.
-func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map[transferKey]time.Time) {
+func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map[transferKey]watched) {
 	m.paused.Set(number(f.StatefulSet.Paused))
 	m.unsupported.Set(number(p.Unsupported() != ""))
 	least, _ := MinReplicas(p)
@@ -150,7 +149,7 @@ func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map
 	m.showShards(p, joined, seen)
 }
 
-func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[transferKey]time.Time) {
+func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[transferKey]watched) {
 	m.replicas.Reset()
 	m.missing.Reset()
 	m.transferAge.Reset()
@@ -166,7 +165,7 @@ func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[trans
 			}
 			transfers += len(s.Transfers)
 			for _, t := range s.Transfers {
-				age := p.At.Sub(seen[transferKey{c.Name, s.ID, t.From, t.To}]).Seconds()
+				age := p.At.Sub(seen[transferKey{c.Name, s.ID, t.From, t.To}].began).Seconds()
 				m.transferAge.WithLabelValues(c.Name, strconv.Itoa(int(s.ID)), t.From.String(), t.To.String()).Set(max(age, 0))
 			}
 		}

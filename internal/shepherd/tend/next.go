@@ -22,11 +22,11 @@ type Decision struct {
 	Leaderless bool
 }
 
-// Next returns what tend would do in a situation. It is pure: Run carries out what status shows.
-func Next(f Snapshot, p topology.ClusterState, s Settings) Decision {
+// Next returns what tend would do in a situation.
+func Next(f Snapshot, p topology.ClusterState, h History, s Settings) Decision {
 	var d Decision
-	d.Goal, d.Tasks, d.Notes = Goals(f, p, s)
-	d.Notes = slices.Concat(d.Notes, refusals(p), unreported(p), fullPeers(p))
+	d.Goal, d.Tasks, d.Notes = Goals(f, p, h, s)
+	d.Notes = slices.Concat(d.Notes, refusals(p), unreported(p), fullPeers(p), LaggingNotes(h.Lagging))
 	if d.Held, d.Leaderless = unclear(f, p); d.Held != "" {
 		return d
 	}

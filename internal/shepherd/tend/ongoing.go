@@ -138,19 +138,14 @@ func (k transferKey) compare(other transferKey) int {
 		cmp.Compare(k.from, other.from), cmp.Compare(k.to, other.to))
 }
 
-// ages returns when each current transfer was first seen.
-func ages(p topology.ClusterState, before map[transferKey]time.Time) map[transferKey]time.Time {
-	now := map[transferKey]time.Time{}
+// transferKeys returns the transfers that any peer sees.
+func transferKeys(p topology.ClusterState) (keys []transferKey) {
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			for _, t := range s.Transfers {
-				key := transferKey{c.Name, s.ID, t.From, t.To}
-				now[key] = p.At
-				if since, known := before[key]; known {
-					now[key] = since
-				}
+				keys = append(keys, transferKey{c.Name, s.ID, t.From, t.To})
 			}
 		}
 	}
-	return now
+	return keys
 }

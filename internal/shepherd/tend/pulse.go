@@ -42,3 +42,5 @@ func (p *Heartbeat) stop() {
 	defer p.mu.Unlock()
 	p.last = time.Time{}
 }
+
+func (o Options) beat() { o.Heartbeat.beat(silentFor + max(o.Interval, o.MaxBackoff)) }

@@ -36,7 +36,7 @@ func TestServersThatRefuseTheKey(t *testing.T) {
 				}
 				p.Silent = append(p.Silent, topology.Silent{Pod: fmt.Sprintf("q-%d", ordinal), Ordinal: ordinal, Cause: topology.CauseOf(err), Err: err.Error()})
 			}
-			notes := Next(Snapshot{}, p, Settings{}).Notes
+			notes := Next(Snapshot{}, p, History{}, Settings{}).Notes
 			if c.want == "" {
 				assert.Empty(t, notes)
 				return
@@ -54,7 +54,7 @@ func TestPeersThatDoNotReportTheirShards(t *testing.T) {
 	s := wellScene(4)
 	s.Views[1].StateErr = context.DeadlineExceeded
 	s.Views[2].StateErr = errors.New("the telemetry lacks collections")
-	notes := Next(s.f, s.State(), Settings{}).Notes
+	notes := Next(s.f, s.State(), s.h, Settings{}).Notes
 	assert.Contains(t, notes, Note{Reason: NoReport, Subject: "peer 102 (q-1) is slow",
 		Text: "peer 102 (q-1) answers, and takes long to report its shards: it may be recovering a snapshot"})
 	assert.Contains(t, notes, Note{Reason: NoReport, Subject: "peer 103 (q-2)", Warning: true,

@@ -1,7 +1,6 @@
 package tend
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -17,7 +16,7 @@ func renewals(f Snapshot, p topology.ClusterState) []Task {
 	for _, claim := range f.Claims {
 		pod, running := f.Pod(claim.Ordinal)
 		if running && claim.Certificates.Restart && claim.Certificates.Pod == pod.UID {
-			return []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that its server reads the new certificates", pod.Name)}}
+			return []Task{deletePod{pod: pod, description: describe("deleting pod %s so that its server reads the new certificates", pod.Name)}}
 		}
 	}
 	return nil

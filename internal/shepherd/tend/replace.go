@@ -1,7 +1,6 @@
 package tend
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -217,7 +216,7 @@ func (r replacement) drain(f Snapshot, p topology.ClusterState, retired bool) st
 	case !retired:
 		next.tasks = []Task{r.retire()}
 	case next.running:
-		next.tasks = []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s, whose peer is drained and is being replaced", pod.Name)}}
+		next.tasks = []Task{deletePod{pod: pod, description: describe("deleting pod %s, whose peer is drained and is being replaced", pod.Name)}}
 	}
 	return next
 }
@@ -266,14 +265,14 @@ func (r replacement) deleteClaims(f Snapshot, p topology.ClusterState, s Setting
 		}
 		// The guard holds for tend too, and must have been told.
 		if f.State[protocol.KeyDeletable] == strings.Join(r.Claims, " ") {
-			next.tasks = []Task{{DeleteClaims: left, Text: fmt.Sprintf("deleting the claims of pod %s: peer %d has left the cluster", r.Pod, r.Peer)}}
+			next.tasks = []Task{deleteClaims{r.Replacement, left, describe("deleting the claims of pod %s: peer %d has left the cluster", r.Pod, r.Peer)}}
 		}
 	// Only a pod on a node keeps a claim from going.
 	case pod.Node == "":
 	case f.nodeLost(r.Ordinal, p.At, s):
-		next.tasks = []Task{{Delete: pod, Force: true, Text: fmt.Sprintf("deleting pod %s by force: its node is lost, and its peer has left the cluster", pod.Name)}}
+		next.tasks = []Task{deletePod{pod: pod, force: true, description: describe("deleting pod %s by force: its node is lost, and its peer has left the cluster", pod.Name)}}
 	case !pod.Deleting:
-		next.tasks = []Task{{Delete: pod, Text: fmt.Sprintf("deleting pod %s, so that its claims can go", pod.Name)}}
+		next.tasks = []Task{deletePod{pod: pod, description: describe("deleting pod %s, so that its claims can go", pod.Name)}}
 	}
 	return next
 }
@@ -305,15 +304,15 @@ func deletable(f Snapshot, p topology.ClusterState, s Settings) string {
 func (r replacement) awaitSuccessor(f Snapshot, p topology.ClusterState) step {
 	pod, found := f.Pod(r.Ordinal)
 	if successors := membersAt(p, r.Ordinal); found && pod.Ready && len(successors) == 1 && p.Live(successors[0].ID) {
-		return step{tasks: []Task{{Replaced: &r.Replacement, Text: fmt.Sprintf("ending the replacement of peer %d: %s has taken its place", r.Peer, successors[0])}}}
+		return step{tasks: []Task{updateState{"ReplacementEnded", r.Forget, describe("ending the replacement of peer %d: %s has taken its place", r.Peer, successors[0])}}}
 	}
 	return r.doing("its claims are gone, and the new pod has yet to join")
 }
 
 func (r replacement) retire() Task {
-	return Task{
-		Annotate: map[string]*string{protocol.AnnotationRetired: new(protocol.PeerText(r.Peer))}, Ordinal: r.Ordinal,
-		Text: fmt.Sprintf("marking the claim of pod %s as retired: no shard needs peer %d", r.Pod, r.Peer),
+	return annotateClaim{
+		r.Ordinal, map[string]*string{protocol.AnnotationRetired: new(protocol.PeerText(r.Peer))},
+		describe("marking the claim of pod %s as retired: no shard needs peer %d", r.Pod, r.Peer),
 	}
 }
 
@@ -322,9 +321,9 @@ func unretire(f Snapshot) []Task {
 	var list []Task
 	for _, claim := range f.Claims {
 		if v, found := f.dataVolume(claim.Ordinal); claim.Retired != 0 && found && !v.Deleting {
-			list = append(list, Task{
-				Annotate: map[string]*string{protocol.AnnotationRetired: nil}, Ordinal: claim.Ordinal,
-				Text: fmt.Sprintf("marking claim %s as in use again: its peer is no longer being replaced", claim.Name),
+			list = append(list, annotateClaim{
+				claim.Ordinal, map[string]*string{protocol.AnnotationRetired: nil},
+				describe("marking claim %s as in use again: its peer is no longer being replaced", claim.Name),
 			})
 		}
 	}
@@ -340,28 +339,5 @@ func (r replacement) blocked(why string) step {
 }
 
 func (r replacement) end(why string) step {
-	return step{tasks: []Task{{Replaced: &r.Replacement, Text: fmt.Sprintf("ending the replacement of peer %d (%s) early: %s", r.Peer, r.Pod, why)}}}
-}
-
-// deleteClaims deletes the claims of the replacement, if it still stands. The data claim is the last one: its mark keeps a
-// new peer from starting while any old claim is left.
-func (l *loop) deleteClaims(ctx context.Context, volumes []kube.Volume) error {
-	state, err := l.options.Store.State(ctx)
-	if err != nil {
-		return err
-	}
-	if !l.snapshot.Replacement.Stored(state) {
-		return fmt.Errorf("%w: the request to replace the peer has changed", errHalt)
-	}
-	for _, data := range []bool{false, true} {
-		for _, v := range volumes {
-			if data != (v.Template == kube.DataTemplate) {
-				continue
-			}
-			if err := l.options.Kubernetes.DeleteClaim(ctx, v); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return step{tasks: []Task{updateState{"ReplacementEnded", r.Forget, describe("ending the replacement of peer %d (%s) early: %s", r.Peer, r.Pod, why)}}}
 }

@@ -387,28 +387,30 @@ func TestLawsOfReplacements(t *testing.T) {
 		copyElsewhere := slices.ContainsFunc(s.Replicas["c"], func(c clusterapi.Replica) bool { return c.Peer != 101 && c.State == clusterapi.Active })
 		safe := settings.DeleteClaims && removed && !otherAway && copyElsewhere && !slices.Contains(holders, 101) && (!r.Unattended || earlier <= 2)
 		p := s.State()
-		if Guarding(s.f, p, settings).Deletable != "" {
+		if Guarding(s.f, p, s.h, settings).Deletable != "" {
 			seen["allowed"]++
 			require.True(t, safe, "the guard allows a deletion")
 		}
-		o := Next(s.f, p, settings)
+		o := Next(s.f, p, s.h, settings)
 		if o.Goal.Lost[101] {
 			seen["lost"]++
 			require.True(t, silent && !otherAway && s.f.Claims[0].Retired == 101, "a peer is given up")
 			require.True(t, copyElsewhere || !slices.Contains(holders, 101), "its last copy is given up")
 		}
 		for _, task := range o.Tasks {
+			deletion, _ := task.(deletePod)
+			mark, _ := task.(annotateClaim)
 			switch {
-			case task.DeleteClaims != nil:
+			case task.Reason() == "ClaimsDeleted":
 				seen["deleted"]++
-				require.True(t, safe && uid == "old" && s.f.Claims[0].Retired == 101, task.Text)
-			case task.Force:
+				require.True(t, safe && uid == "old" && s.f.Claims[0].Retired == 101, task.String())
+			case deletion.force:
 				seen["forced"]++
-				require.True(t, removed && deleting && nodeAway == time.Hour && !otherAway, task.Text)
-			case task.Annotate[protocol.AnnotationRetired] != nil && !removed:
+				require.True(t, removed && deleting && nodeAway == time.Hour && !otherAway, task.String())
+			case mark.annotations[protocol.AnnotationRetired] != nil && !removed:
 				seen["retired"]++
 				proof := pod.Starting && !pod.Deleting || nodeAway == time.Hour
-				require.True(t, !otherAway && (silent && proof || !silent && !slices.Contains(holders, 101)), task.Text)
+				require.True(t, !otherAway && (silent && proof || !silent && !slices.Contains(holders, 101)), task.String())
 			}
 		}
 	}

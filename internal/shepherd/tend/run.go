@@ -1,16 +1,13 @@
 package tend
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,7 +15,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -31,7 +27,7 @@ func Run(ctx context.Context, options Options) error {
 	if l.options.Events != nil {
 		var writing sync.WaitGroup
 		defer writing.Wait()
-		writing.Go(func() { l.outbox.write(ctx) })
+		writing.Go(func() { l.reporter.outbox.write(ctx) })
 	}
 	defer l.options.Heartbeat.stop()
 	defer l.comparer.Wait()
@@ -48,59 +44,47 @@ func Run(ctx context.Context, options Options) error {
 // loop holds state between observations. It may be lost at any time: it serves confirmation, metrics and logs only.
 type loop struct {
 	options  Options
-	metrics  *metrics
-	once     *onceLog
-	actor    *act.Actor
 	observer *topology.Observer
-	outbox   *outbox
-	comparer *consistency.Comparer
-	// comparisons is nil until the ConfigMap has been read.
-	comparisons *consistency.State
-
-	conditions    conditions
-	notes, allows act.Confirm[string]
-	reported      map[string]reportedNote // notes, by their keys
-	ongoing       []*ongoingMove
-	seen          map[transferKey]time.Time
-	transfers     map[transferKey]watched
-	// retries delays moves, again delays tasks, recoveries delays taking over the leader's state.
-	retries, again, recoveries *backoff[string]
-	targets                    *failedTargets
-	volumes                    spaceHistory
-	fullness                   quotaHistory
-	speed                      float64 // see Facts.Speed
-	wish                       desiredReplicas
-	lag                        lagDetector
-	drains                     map[clusterapi.PeerID]*drain
-	rebalance                  *rebalance
-	guard                      protocol.Guard
-	guarded                    time.Time
+	executor *executor
+	reporter *reporter
 
 	// The current observation.
 	snapshot Snapshot
 	pods     map[clusterapi.PeerID]string
+
+	// What follows from several observations.
+	history    History
+	conditions conditions
+	guard      guardState
+	lag        lagDetector
+	transfers  map[transferKey]watched
+	ongoing    []*ongoingMove
+	targets    *failedTargets
+	comparer   *consistency.Comparer
+	// comparisons is nil until the ConfigMap has been read.
+	comparisons *consistency.State
 }
 
-func newLoop(options Options) (*loop, error) {
+func newLoop(options Options) (l *loop, err error) {
 	o := options.withDefaults()
-	m, err := newMetrics(o.Registerer)
-	if err != nil {
-		return nil, fmt.Errorf("registering metrics: %w", err)
+	l = &loop{
+		options: o, observer: &topology.Observer{Timeout: o.Timeout},
+		conditions: conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.minInterval()}},
+		guard:      guardState{allows: act.Confirm[string]{Needed: o.Confirm}},
+		targets:    newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff),
 	}
-	confirm := act.Confirm[string]{Needed: o.Confirm}
-	l := &loop{
-		options: o, metrics: m, observer: &topology.Observer{Timeout: o.Timeout}, once: &onceLog{log: o.Log, said: map[string]string{}},
-		conditions: conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.minInterval()}}, notes: confirm, allows: confirm, reported: map[string]reportedNote{},
-		drains:  map[clusterapi.PeerID]*drain{},
-		retries: newBackoff[string](o.Backoff, o.MaxBackoff), again: newBackoff[string](o.Backoff, o.MaxBackoff),
-		recoveries: newBackoff[string](recoverFirst, recoverMost), targets: newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff), volumes: spaceHistory{}, fullness: quotaHistory{},
+	if l.reporter, err = newReporter(o); err != nil {
+		return nil, fmt.Errorf("registering metrics: %w", err)
 	}
 	if l.comparer, err = consistency.New(o.Compare, o.Log, o.Registerer); err != nil {
 		return nil, fmt.Errorf("registering metrics: %w", err)
 	}
-	l.outbox = &outbox{events: o.Events, waiting: make(chan event, eventsWaiting), lost: m.eventsLost, log: o.Log}
-	l.actor = &act.Actor{
-		Method: o.Method, Allowed: l.allowed,
+	l.executor = &executor{
+		options: &l.options, observed: &l.snapshot.StatefulSet, reporter: l.reporter,
+		retries: newBackoff[subject](o.Backoff, o.MaxBackoff), resyncs: newBackoff[subject](recoverFirst, recoverMost),
+	}
+	l.executor.actor = &act.Actor{
+		Method: o.Method, Allowed: l.executor.allowed,
 		Cluster: func(m topology.Member) act.Cluster { return o.Peer(l.pods[m.ID]) },
 		Look: func(ctx context.Context) topology.ClusterState {
 			p, _ := l.observer.Observe(ctx, Targets(l.snapshot, o.Pod, o.Peer))
@@ -110,31 +94,22 @@ func newLoop(options Options) (*loop, error) {
 	return l, nil
 }
 
-// reconcile makes one observation and acts on it. It returns how long to wait for the next one.
-func (l *loop) reconcile(ctx context.Context) time.Duration {
-	l.beat()
-	facts, err := Gather(ctx, l.options.Kubernetes, l.options.Store, l.options.Ordinals)
-	if ctx.Err() != nil {
-		return 0
-	}
+// observe reads Kubernetes and the servers, and updates the history.
+func (l *loop) observe(ctx context.Context) (topology.ClusterState, error) {
+	f, err := Gather(ctx, l.options.Kubernetes, l.options.Store, l.options.Ordinals)
 	if err != nil {
-		return l.onAPIError(ctx, err)
+		return topology.ClusterState{}, err
 	}
-	l.retries.worked(targetKubernetes)
-	l.once.over(ctx, targetKubernetes, "Kubernetes answers again")
+	l.executor.retries.worked(subject{aboutLoop, targetKubernetes})
+	l.reporter.over(ctx, subject{aboutLoop, targetKubernetes}, "Kubernetes answers again")
 	began := time.Now()
-	p, views := l.observer.Observe(ctx, Targets(facts, l.options.Pod, l.options.Peer))
+	p, views := l.observer.Observe(ctx, Targets(f, l.options.Pod, l.options.Peer))
 	if ctx.Err() != nil {
-		return 0
+		return p, ctx.Err()
 	}
-	p = facts.WithoutLostVoters(p)
-	facts.DesiredReplicas = l.wish.last(facts.DesiredReplicas, time.Now())
-	facts.Stranded = facts.Stranded.after(l.snapshot.Stranded, time.Now())
-	facts.Avoid, facts.Arrived, facts.Speed = l.targets.avoid(time.Now()), l.volumes.arrived(facts, p), l.speed
-	facts.Copying = l.options.Copying != nil && l.options.Copying()
-	l.fullness.observe(p)
-	facts.Relieve, facts.Filled = l.fullness.forLong(p.At)
-	l.snapshot = facts
+	p = f.WithoutLostVoters(p)
+	l.snapshot = l.history.Observe(f, p, time.Now())
+	l.history.Avoid, l.history.Copying = l.targets.avoid(time.Now()), l.options.Copying != nil && l.options.Copying()
 	l.pods = map[clusterapi.PeerID]string{}
 	for _, view := range views {
 		if view.Err == nil {
@@ -142,43 +117,50 @@ func (l *loop) reconcile(ctx context.Context) time.Duration {
 		}
 	}
 	if len(l.pods) > 0 {
-		l.retries.worked(targetQdrant)
+		l.executor.retries.worked(subject{aboutLoop, targetQdrant})
 	}
-	l.recordSilent(ctx, p)
+	l.reporter.recordSilent(ctx, p)
 	l.compareReplicas(ctx, p, began)
-	facts = l.snapshot
-	d := Next(facts, p, l.options.Settings)
-	lasting := l.findLagging(ctx, p)
-	d.Notes = append(d.Notes, laggingNotes(lasting)...)
+	l.history.Lagging = l.findLagging(ctx, p)
 	l.watchTransfers(p)
+	return p, nil
+}
+
+// reconcile makes one observation and acts on it. It returns how long to wait for the next one.
+func (l *loop) reconcile(ctx context.Context) time.Duration {
+	l.options.beat()
+	p, err := l.observe(ctx)
+	if ctx.Err() != nil {
+		return 0
+	}
+	if err != nil {
+		return l.onAPIError(ctx, err)
+	}
+	d := Next(l.snapshot, p, l.history, l.options.Settings)
 	d.Notes = append(d.Notes, l.quietNotes(p, d.Goal.Leaving)...)
 	l.forgetGone(p)
-	l.metrics.show(facts, p, d, l.seen)
-	l.recordNotes(ctx, d)
-	l.reportHeld(ctx, d)
+	l.reporter.metrics.show(l.snapshot, p, d, l.transfers)
+	l.reporter.recordNotes(ctx, d)
+	l.reporter.reportHeld(ctx, d)
 	l.settle(ctx, p)
-	guarded := facts
+	guarded := l.snapshot
 	guarded.StatefulSet.Paused = guarded.StatefulSet.Paused || l.options.DryRun // in both cases nobody would drain a pod
-	l.reconcileGuard(ctx, Guarding(guarded, p, l.options.Settings), p.At)
-	l.grow(ctx)
+	l.reconcileGuard(ctx, Guarding(guarded, p, l.history, l.options.Settings), p.At)
 	if l.options.DryRun {
-		l.recordPlan(ctx, d)
+		l.reporter.recordPlan(ctx, d)
 		return l.options.Interval
 	}
+	l.executor.grow(ctx, p, Growth(l.snapshot, l.options.Settings))
 	if d.Held != "" {
 		l.held(ctx, p, d)
-		l.recordPlan(ctx, d)
+		l.reporter.recordPlan(ctx, d)
 		if len(l.pods) == 0 {
-			return max(l.options.Interval, l.retries.failed(targetQdrant, time.Now()))
+			return max(l.options.Interval, l.executor.retries.failed(subject{aboutLoop, targetQdrant}, time.Now()))
 		}
 		return l.options.Interval
 	}
-	l.resync(ctx, p, lasting)
+	l.resync(ctx, p, l.history.Lagging)
 	return l.work(ctx, p, d)
-}
-
-func (l *loop) beat() {
-	l.options.Heartbeat.beat(silentFor + max(l.options.Interval, l.options.MaxBackoff))
 }
 
 // held handles an observation at which nothing is changed in the cluster. Claims are still marked while paused.
@@ -188,30 +170,30 @@ func (l *loop) held(ctx context.Context, p topology.ClusterState, d Decision) {
 	case d.Leaderless:
 		l.conditions.leaderless(l.snapshot, p, d.Goal)
 	case d.Paused:
-		tasks := slices.DeleteFunc(slices.Clone(d.Tasks), func(c Task) bool { return !c.marks() })
+		tasks := slices.DeleteFunc(slices.Clone(d.Tasks), func(c Task) bool { return !MarksPeer(c) })
 		l.conditions.observe(l.snapshot, p, Decision{Goal: d.Goal, Tasks: tasks}, nil, false)
-		l.doTasks(ctx, p, tasks)
+		l.executor.do(ctx, p, aboutTask, tasks, l.conditions.tasks(l.snapshot, tasks))
 	default:
 		l.conditions.none()
 	}
 	if Stopping(l.snapshot.StatefulSet) != "" {
-		clear(l.drains)
-		l.rebalance = nil
+		clear(l.reporter.drains)
+		l.reporter.rebalance = nil
 	}
 }
 
 // work carries out the confirmed part of the decision.
 func (l *loop) work(ctx context.Context, p topology.ClusterState, d Decision) time.Duration {
 	moving := l.snapshot.Comparisons.Balancing() || slices.ContainsFunc(l.ongoing, func(f *ongoingMove) bool { return f.move.Why == plan.WhyBalance })
-	l.conditions.observe(l.snapshot, p, d, l.drains, moving)
-	moves := l.conditions.moves(l.snapshot, p, d)
+	l.conditions.observe(l.snapshot, p, d, l.reporter.drains, moving)
+	moves, tasks := l.conditions.moves(l.snapshot, p, d), l.conditions.tasks(l.snapshot, d.Tasks)
 	// Moves that depend on an earlier move are planned again after that one.
-	pending := len(moves) < len(d.Plan.Now()) || len(l.conditions.tasks(l.snapshot, d.Tasks)) < len(d.Tasks)
+	pending := len(moves) < len(d.Plan.Now()) || len(tasks) < len(d.Tasks)
 	l.reportDrains(ctx, p, d.Goal.Leaving)
 	if l.conditions.confirmed[wholeOf(l.snapshot, p, d.Goal)] {
 		l.reportRebalance(ctx, p, d)
 	}
-	l.doTasks(ctx, p, d.Tasks)
+	l.executor.do(ctx, p, aboutTask, d.Tasks, tasks)
 	l.abortStuck(ctx, p)
 	l.settlePendingReplacements(ctx, p)
 	l.begin(ctx, p, moves)
@@ -222,7 +204,7 @@ func (l *loop) work(ctx context.Context, p topology.ClusterState, d Decision) ti
 // for its next attempt takes no place: no other move depends on it, because plan.Plan.Now returns only the first of
 // each shard, and no removal of a peer that a move involves.
 func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.Move) {
-	ready := slices.DeleteFunc(act.Possible(p, moves), func(m plan.Move) bool { return l.retries.waits(subject(m), p.At) })
+	ready := slices.DeleteFunc(act.Possible(p, moves), func(m plan.Move) bool { return l.executor.retries.waits(subjectOf(m), p.At) })
 	// The server tries again and again to recover the receiver of a failed move. That must not keep it from being dropped.
 	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.snapshot.Comparisons.Failed)
 	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.options.Settings.Limit, p.Size())) {
@@ -235,28 +217,26 @@ func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.
 // start begins one move and reports whether others may start too.
 func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) bool {
 	now := time.Now()
-	m.Method = l.actor.MethodOf(ctx, p, m)
+	m.Method = l.executor.actor.MethodOf(ctx, p, m)
 	comparisons, err := l.storeTransfer(ctx, p, m)
 	if err == nil {
 		err = l.storePendingReplacement(ctx, m)
 	}
 	if err != nil {
-		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, fmt.Sprintf("not started: %s: %s", m, err))
+		l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, fmt.Sprintf("not started: %s: %s", m, err))
 		return false
 	}
-	// The audit logs of the peers have the id too.
-	request := fmt.Sprintf("shepherd-tend-%s-%s", m.Kind, strings.ToLower(rand.Text()[:10]))
-	err = l.actor.Begin(clusterapi.WithRequestID(ctx, request), p, m)
+	request, err := l.executor.begin(ctx, p, m)
 	answer, answered := errors.AsType[*clusterapi.Error](err)
 	switch {
 	case ctx.Err() != nil:
 		return false
 	case errors.Is(err, errHalt):
-		l.once.say(ctx, "halt", slog.LevelWarn, err.Error())
+		l.reporter.say(ctx, subject{aboutLoop, "halt"}, slog.LevelWarn, err.Error())
 		return false
 	case errors.Is(err, act.ErrNotYet):
-		if l.retries.failed(subject(m), now) >= l.options.MaxBackoff {
-			l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, "still refused: "+err.Error())
+		if l.executor.retries.failed(subjectOf(m), now) >= l.options.MaxBackoff {
+			l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, "still refused: "+err.Error())
 		}
 		return true
 	case errors.Is(err, act.ErrLeftBehind):
@@ -267,20 +247,20 @@ func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) 
 	case err != nil:
 		// It is unknown whether the cluster has accepted the move; the next cluster states will show it. This happens
 		// during the election of another leader, when the server stops waiting for its consensus.
-		l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, err.Error())
+		l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, err.Error())
 	}
-	delete(l.once.said, "halt")
+	delete(l.reporter.said, subject{aboutLoop, "halt"})
 	l.comparisons = comparisons
 	f := &ongoingMove{move: m, began: now, seen: err == nil, unsure: err != nil && !errors.Is(err, act.ErrLeftBehind)}
 	l.ongoing = append(l.ongoing, f)
 	if f.unsure {
 		return true
 	}
-	l.metrics.move(m, started)
-	if m.Why == plan.WhyBalance && l.rebalance == nil {
-		l.rebalance = &rebalance{began: now}
-		l.metrics.rebalances.WithLabelValues(started).Inc()
-		l.record(ctx, slog.LevelInfo, "RebalanceStarted", "spreading replicas over the peers")
+	l.reporter.metrics.move(m, started)
+	if m.Why == plan.WhyBalance && l.reporter.rebalance == nil {
+		l.reporter.rebalance = &rebalance{began: now}
+		l.reporter.metrics.rebalances.WithLabelValues(started).Inc()
+		l.reporter.record(ctx, slog.LevelInfo, "RebalanceStarted", "spreading replicas over the peers")
 	}
 	l.options.Log.InfoContext(ctx, "started: "+m.String(), "why", m.Why, "bytes", m.Bytes, "method", m.Method, "request", request)
 	return true
@@ -288,14 +268,6 @@ func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) 
 
 // avoidFor is the longest time for which a failed target is avoided, in units of the longest wait of its shard.
 const avoidFor = 30
-
-// subject returns what a failed move delays: its shard, or the removal of its peer.
-func subject(m plan.Move) string {
-	if m.Kind == plan.RemovePeer {
-		return peerSubject(m.From)
-	}
-	return shardSubject(m.Shard)
-}
 
 // forgetGone forgets the failures of shards and peers that no longer exist, because collections come and go while
 // this process runs. A cluster state without a peer that has reported its shards does not show which are gone.
@@ -306,31 +278,20 @@ func (l *loop) forgetGone(p topology.ClusterState) {
 	there := map[string]bool{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
-			name := plan.ShardName{Collection: c.Name, Shard: s.ID}
-			there[shardSubject(name)], there[abortSubject(name)] = true, true
+			there[plan.ShardName{Collection: c.Name, Shard: s.ID}.String()] = true
 		}
 	}
 	for _, m := range p.Members {
-		there[peerSubject(m.ID)] = true
+		there[m.ID.String()] = true
 	}
-	gone := func(subject string) bool {
-		kind, _, _ := strings.Cut(subject, " ")
-		return slices.Contains([]string{"shard", "abort", "peer"}, kind) && !there[subject]
-	}
-	l.retries.forget(gone)
-	l.recoveries.forget(gone)
-	l.once.forget(func(subject string) bool { return gone(strings.TrimPrefix(subject, "begin/")) })
+	l.executor.forgetExcept(there, aboutShard, aboutAbort, aboutPeer)
 }
-
-func shardSubject(shard plan.ShardName) string { return "shard " + shard.String() }
-func abortSubject(shard plan.ShardName) string { return "abort " + shard.String() }
-func peerSubject(id clusterapi.PeerID) string  { return "peer " + id.String() }
 
 func (l *loop) failed(ctx context.Context, m plan.Move, why string) {
 	l.targets.ended(m, false, time.Now())
-	wait := l.retries.failed(subject(m), time.Now())
-	l.metrics.move(m, failed)
-	l.once.say(ctx, "begin/"+subject(m), slog.LevelWarn, "failed: "+m.String(), "why", m.Why, "error", why, "retry", wait.String())
+	wait := l.executor.retries.failed(subjectOf(m), time.Now())
+	l.reporter.metrics.move(m, failed)
+	l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, "failed: "+m.String(), "why", m.Why, "error", why, "retry", wait.String())
 }
 
 // settle counts, logs and forgets the moves that have ended.
@@ -342,7 +303,7 @@ func (l *loop) settle(ctx context.Context, p topology.ClusterState) {
 		}
 		if f.unsure && (f.seen || result == moveDone) {
 			f.unsure = false
-			l.metrics.move(f.move, started)
+			l.reporter.metrics.move(f.move, started)
 		}
 		seconds := p.At.Sub(f.began).Seconds()
 		switch result {
@@ -350,24 +311,22 @@ func (l *loop) settle(ctx context.Context, p topology.ClusterState) {
 			return false
 		case moveDone:
 			if f.move.Kind != plan.DropReplica { // one follows each failed move
-				l.retries.worked(subject(f.move))
+				l.executor.retries.worked(subjectOf(f.move))
 			}
 			l.targets.ended(f.move, true, time.Now())
-			delete(l.once.said, "begin/"+subject(f.move))
-			l.metrics.move(f.move, finished)
-			l.metrics.points.Add(float64(max(moved.Points, 0)))
-			l.metrics.bytes.Add(float64(max(moved.Bytes, 0)))
-			if moved.Bytes >= largeShard && seconds > 0 {
-				l.speed = (3*cmp.Or(l.speed, AssumedSpeed) + float64(moved.Bytes)/seconds) / 4
-			}
-			if l.rebalance != nil && f.move.Why == plan.WhyBalance && f.move.Kind == plan.MoveShard {
-				l.rebalance.moves++
-				l.rebalance.bytes += max(moved.Bytes, 0)
+			delete(l.reporter.said, subjectOf(f.move))
+			l.reporter.metrics.move(f.move, finished)
+			l.reporter.metrics.points.Add(float64(max(moved.Points, 0)))
+			l.reporter.metrics.bytes.Add(float64(max(moved.Bytes, 0)))
+			l.history.Transferred(moved.Bytes, seconds)
+			if l.reporter.rebalance != nil && f.move.Why == plan.WhyBalance && f.move.Kind == plan.MoveShard {
+				l.reporter.rebalance.moves++
+				l.reporter.rebalance.bytes += max(moved.Bytes, 0)
 			}
 			l.options.Log.InfoContext(ctx, "finished: "+f.move.String(), "why", f.move.Why, "seconds", seconds, "points", moved.Points, "bytes", moved.Bytes)
 		case moveFailed:
 			if f.unsure {
-				wait := l.retries.failed(subject(f.move), time.Now())
+				wait := l.executor.retries.failed(subjectOf(f.move), time.Now())
 				l.options.Log.InfoContext(ctx, "will retry, because the cluster did not accept it: "+f.move.String(), "why", f.move.Why, "retry", wait.String())
 				return true
 			}
@@ -386,126 +345,12 @@ func (l *loop) abortStuck(ctx context.Context, p topology.ClusterState) {
 	for _, key := range slices.SortedFunc(maps.Keys(l.transfers), transferKey.compare) {
 		w, shard := l.transfers[key], key.name()
 		why := w.stuck(p.At, l.patience(p, key))
-		if why == "" || !w.away.IsZero() && !l.conditions.confirmed[key.stuck()] || l.snapshot.GivenUp[shard] || l.retries.waits(abortSubject(shard), p.At) {
+		if why == "" || !w.away.IsZero() && !l.conditions.confirmed[key.stuck()] || l.snapshot.GivenUp[shard] {
 			continue
 		}
-		l.retries.failed(abortSubject(shard), p.At)
-		err := l.actor.Abort(ctx, p, shard, key.from, key.to)
-		if err != nil && !errors.Is(err, errHalt) && ctx.Err() == nil {
-			l.once.say(ctx, "begin/"+abortSubject(shard), slog.LevelWarn, err.Error())
-		}
-		if err == nil {
+		if l.executor.abort(ctx, p, key) {
 			l.options.Log.WarnContext(ctx, "aborted a transfer", "shard", shard.String(), "from", key.from, "to", key.to, "why", why)
 		}
-	}
-}
-
-// errHalt means that a change is no longer allowed since it was decided.
-var errHalt = errors.New("no change now")
-
-// allowed returns an error if a change is no longer allowed; it is called right before each change. It reads the
-// StatefulSet again, so that a process without a connection to Kubernetes, which may have lost its Lease, changes
-// nothing, and so that a scale or a pause takes effect at the last moment.
-func (l *loop) allowed(ctx context.Context) error {
-	l.beat()
-	if l.options.Leading != nil && !l.options.Leading() {
-		return fmt.Errorf("%w: another process leads", errHalt)
-	}
-	now, err := l.options.Kubernetes.StatefulSet(ctx)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errHalt, err)
-	}
-	was := l.snapshot.StatefulSet
-	now.Updating = was.Updating
-	if now != was {
-		return fmt.Errorf("%w: the StatefulSet has changed", errHalt)
-	}
-	return nil
-}
-
-// doTasks carries out the confirmed tasks. It forgets the retries of tasks that are no longer in the list.
-func (l *loop) doTasks(ctx context.Context, p topology.ClusterState, tasks []Task) {
-	texts := map[string]bool{}
-	for _, task := range tasks {
-		texts[task.Text] = true
-	}
-	l.again.forget(func(text string) bool { return !texts[text] })
-	l.once.forget(func(subject string) bool {
-		text, is := strings.CutPrefix(subject, "task/")
-		return is && !texts[text]
-	})
-	for _, task := range l.conditions.tasks(l.snapshot, tasks) {
-		if l.again.waits(task.Text, time.Now()) {
-			continue
-		}
-		// The snapshot shows the result a moment later; do not repeat the task until then.
-		l.again.failed(task.Text, time.Now())
-		err := l.allowed(ctx)
-		if err == nil {
-			err = l.do(ctx, p, task)
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		if err != nil {
-			l.once.say(ctx, "task/"+task.Text, slog.LevelWarn, task.Text+": "+err.Error())
-			continue
-		}
-		l.record(ctx, slog.LevelInfo, taskReason(task), task.Text)
-	}
-}
-
-func (l *loop) do(ctx context.Context, p topology.ClusterState, task Task) error {
-	switch {
-	case task.Annotate != nil:
-		return l.options.Kubernetes.AnnotateClaim(ctx, task.Ordinal, task.Annotate)
-	case task.Force:
-		return l.options.Kubernetes.ForceDeletePod(ctx, task.Delete.Name, task.Delete.UID)
-	case task.Delete.Name != "":
-		return l.options.Kubernetes.DeletePod(ctx, task.Delete.Name, task.Delete.UID)
-	case task.DeleteClaims != nil:
-		return l.deleteClaims(ctx, task.DeleteClaims)
-	case task.Replace != nil:
-		return l.options.Store.UpdateState(ctx, func(data map[string]string) { task.Replace.Store(data, time.Now()) })
-	case task.Replaced != nil:
-		return l.options.Store.UpdateState(ctx, task.Replaced.Forget)
-	case task.Scale != protocol.ScaleRequest{}:
-		return l.scale(ctx, task.Scale)
-	case task.Scaled != protocol.ScaleRequest{}:
-		return l.forgetScale(ctx, task.Scaled)
-	case task.Quotas != nil:
-		return l.actor.SetQuotas(ctx, p, *task.Quotas)
-	default:
-		return l.options.Store.UpdateState(ctx, func(data map[string]string) {
-			for _, key := range []string{protocol.KeyAcceptLoss, protocol.KeyAcceptOverwrite} {
-				if list, there := data[key]; there {
-					data[key] = protocol.WithoutLosses(list, task.Forget)
-				}
-			}
-		})
-	}
-}
-
-func taskReason(task Task) string {
-	switch {
-	case task.Annotate != nil:
-		return "ClaimMarked"
-	case task.Delete.Name != "":
-		return "PodRestarted"
-	case task.DeleteClaims != nil:
-		return "ClaimsDeleted"
-	case task.Replace != nil:
-		return "ReplacementStarted"
-	case task.Replaced != nil:
-		return "ReplacementEnded"
-	case task.Scale != protocol.ScaleRequest{}:
-		return "ScaledDown"
-	case task.Scaled != protocol.ScaleRequest{}:
-		return "ScaleSettled"
-	case task.Quotas != nil:
-		return "QuotasSet"
-	default:
-		return "LossSettled"
 	}
 }
 
@@ -536,10 +381,10 @@ func (o Options) minInterval() time.Duration { return min(o.Interval, time.Secon
 // nothing is changed. The guard is told so if its ConfigMap can be written: what it was told before may no longer be
 // true, and the API server may be refusing only what tend has to read.
 func (l *loop) onAPIError(ctx context.Context, err error) time.Duration {
-	l.metrics.failures.WithLabelValues(targetKubernetes).Inc()
+	l.reporter.metrics.failures.WithLabelValues(targetKubernetes).Inc()
 	l.conditions.onAPIError()
 	l.lag = lagDetector{}
-	l.once.say(ctx, targetKubernetes, slog.LevelWarn, err.Error())
-	l.reconcileGuard(ctx, closedGuard(l.guard, err), time.Now())
-	return l.retries.failed(targetKubernetes, time.Now())
+	l.reporter.say(ctx, subject{aboutLoop, targetKubernetes}, slog.LevelWarn, err.Error())
+	l.reconcileGuard(ctx, ClosedGuard(l.guard.last, err), time.Now())
+	return l.executor.retries.failed(subject{aboutLoop, targetKubernetes}, time.Now())
 }

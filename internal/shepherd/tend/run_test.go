@@ -539,7 +539,7 @@ func TestAThousandBlockedShardsDoNotHoldUpALook(t *testing.T) {
 		require.NoError(t, err)
 		ctx, cancel := context.WithCancel(t.Context())
 		written := make(chan struct{})
-		go func() { defer close(written); l.outbox.write(ctx) }()
+		go func() { defer close(written); l.reporter.outbox.write(ctx) }()
 		for range 10 {
 			began := time.Now()
 			l.reconcile(ctx)
@@ -568,7 +568,7 @@ func TestAThousandNotes(t *testing.T) {
 			o.Notes = append(o.Notes, Note{Reason: PodWaits, Text: fmt.Sprintf("pod %d waits", i), Warning: true})
 		}
 		for range 5 {
-			l.recordNotes(t.Context(), o)
+			l.reporter.recordNotes(t.Context(), o)
 		}
 		assert.Equal(t, notesReported+1, strings.Count(w.logged(), "reason="+PodWaits))
 		assert.Contains(t, w.logged(), fmt.Sprintf("and %d more like these", 1000-notesReported))
@@ -587,7 +587,7 @@ func TestANoteWhoseTextChanges(t *testing.T) {
 			for range looks {
 				free++
 				o := Decision{Notes: []Note{{Reason: DrainBlocked, Subject: "no room on q-0", Warning: true, Text: fmt.Sprintf("q-0 has %d MiB", free)}}}
-				l.recordNotes(t.Context(), o)
+				l.reporter.recordNotes(t.Context(), o)
 				time.Sleep(time.Second)
 			}
 			return strings.Count(w.logged(), "reason="+DrainBlocked)
@@ -595,7 +595,7 @@ func TestANoteWhoseTextChanges(t *testing.T) {
 		assert.Zero(t, told(2))
 		assert.Equal(t, 1, told(60))
 		assert.Equal(t, 2, told(10*60))
-		l.recordNotes(t.Context(), Decision{})
+		l.reporter.recordNotes(t.Context(), Decision{})
 		assert.Contains(t, w.logged(), `msg="resolved: q-0 has`)
 	})
 }
@@ -612,27 +612,27 @@ func TestWhatIsGoneIsForgotten(t *testing.T) {
 		shard := plan.ShardName{Collection: collection}
 		l.failed(t.Context(), plan.Move{Kind: plan.MoveShard, Shard: shard, From: 1, To: 2, Why: plan.WhyDrain}, "so it is")
 		l.failed(t.Context(), plan.Move{Kind: plan.RemovePeer, From: peer, Why: plan.WhyDrain}, "so it is")
-		l.retries.failed(abortSubject(shard), time.Now())
-		l.once.say(t.Context(), "begin/"+abortSubject(shard), slog.LevelWarn, "so it is")
+		l.executor.retries.failed(subject{aboutAbort, shard.String()}, time.Now())
+		l.reporter.say(t.Context(), subject{aboutAbort, shard.String()}, slog.LevelWarn, "so it is")
 	}
 	remember("c", w.id(0))
-	failures, lines := len(l.retries.entries), len(l.once.said)
+	failures, lines := len(l.executor.retries.entries), len(l.reporter.said)
 	require.Equal(t, []int{3, 3}, []int{failures, lines})
 	for i := range 100 {
 		remember(fmt.Sprintf("deleted %d", i), clusterapi.PeerID(5000+i))
 	}
-	l.once.say(t.Context(), "task/done long ago", slog.LevelWarn, "so it is")
+	l.reporter.say(t.Context(), subject{aboutTask, "done long ago"}, slog.LevelWarn, "so it is")
 
 	l.reconcile(t.Context())
 
-	assert.Len(t, l.retries.entries, failures)
-	assert.Len(t, l.once.said, lines)
-	assert.True(t, l.retries.waits(shardSubject(plan.ShardName{Collection: "c"}), time.Now()), "what is there is not forgotten")
+	assert.Len(t, l.executor.retries.entries, failures)
+	assert.Len(t, l.reporter.said, lines)
+	assert.True(t, l.executor.retries.waits(subject{aboutShard, "c/0"}, time.Now()), "what is there is not forgotten")
 	for _, s := range w.cluster.Servers() {
 		s.Stop()
 	}
 	l.reconcile(t.Context())
-	assert.Len(t, l.retries.entries, failures+1, "nor is it if nobody answers")
+	assert.Len(t, l.executor.retries.entries, failures+1, "nor is it if nobody answers")
 }
 
 func TestEventsThatDoNotFitAreCounted(t *testing.T) {
@@ -641,7 +641,7 @@ func TestEventsThatDoNotFitAreCounted(t *testing.T) {
 	l, err := newLoop(w.options())
 	require.NoError(t, err)
 	for range eventsWaiting + 3 {
-		l.record(t.Context(), slog.LevelInfo, "Reason", "nobody writes it")
+		l.reporter.record(t.Context(), slog.LevelInfo, "Reason", "nobody writes it")
 	}
 	assert.InDelta(t, 3, w.metric("events_lost_total"), 0)
 }
@@ -688,11 +688,11 @@ func TestPulse(t *testing.T) {
 		options.Heartbeat = &Heartbeat{}
 		l, err := newLoop(options)
 		require.NoError(t, err)
-		l.beat()
+		l.options.beat()
 		for range 5 { // an abandoned shard takes a snapshot and two recoveries
 			time.Sleep(5 * time.Minute)
 			require.NoError(t, options.Heartbeat.Err())
-			_ = l.allowed(t.Context())
+			_ = l.executor.allowed(t.Context())
 		}
 	})
 }
@@ -913,7 +913,7 @@ func TestAnAnswerThatTheConsensusDidNotComeToIsNoFailure(t *testing.T) {
 	p.At = time.Now().Add(unseenFor)
 	l.settle(t.Context(), p)
 	assert.Empty(t, l.ongoing, "it is soon tried again")
-	assert.True(t, l.retries.waits(subject(m), time.Now()))
+	assert.True(t, l.executor.retries.waits(subjectOf(m), time.Now()))
 	for _, result := range []string{started, finished, failed} {
 		assert.InDelta(t, 0, w.metric("moves_total", "remove_peer", "forget", result), 0, result)
 	}

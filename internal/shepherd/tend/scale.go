@@ -1,7 +1,6 @@
 package tend
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"time"
@@ -74,45 +73,18 @@ func scaleTasks(f Snapshot, p topology.ClusterState) []Task {
 	case f.Scale.To == 0:
 		return nil
 	case f.StatefulSet.Replicas == f.Scale.To:
-		return []Task{{Scaled: f.Scale, Text: fmt.Sprintf("scaled down from %s: removing the request", f.Scale)}}
+		return []Task{updateState{"ScaleSettled", f.Scale.Forget, describe("scaled down from %s: removing the request", f.Scale)}}
 	case f.StatefulSet.Replicas != f.Scale.From:
-		return []Task{{Scaled: f.Scale, Text: fmt.Sprintf("not scaling down from %s, because somebody has set the number of pods to %d: removing the request", f.Scale, f.StatefulSet.Replicas)}}
+		return []Task{updateState{"ScaleSettled", f.Scale.Forget, describe("not scaling down from %s, because somebody has set the number of pods to %d: removing the request", f.Scale, f.StatefulSet.Replicas)}}
 	}
 	if scaling, _ := scaleDown(f, p); !scaling || !drainedAbove(p, f.Scale.To) || !guardAllows(f.State, f.Scale.To) {
 		return nil
 	}
-	return []Task{{Scale: f.Scale, Text: fmt.Sprintf("scaling down from %s: the pods above are drained", f.Scale)}}
+	return []Task{scale{f.Scale, describe("scaling down from %s: the pods above are drained", f.Scale)}}
 }
 
 // guardAllows reports whether the guard, which holds for tend too, has been told that the pods above are drained.
 func guardAllows(state map[string]string, pods int) bool {
 	drainable, err := strconv.Atoi(state[protocol.KeyDrainable])
 	return err == nil && drainable <= pods
-}
-
-// scale carries out a request, if it still stands.
-func (l *loop) scale(ctx context.Context, r protocol.ScaleRequest) error {
-	state, err := l.options.Store.State(ctx)
-	if err != nil {
-		return err
-	}
-	if protocol.ParseScale(state[protocol.KeyScale]) != r {
-		return fmt.Errorf("%w: the request to scale has changed", errHalt)
-	}
-	if err := l.options.Kubernetes.Scale(ctx, r.From, r.To); err != nil {
-		return err
-	}
-	// Removed at once: a GitOps tool may set the number of before again, and must not be overruled again and again. If
-	// this fails, a later task removes it.
-	_ = l.forgetScale(ctx, r)
-	return nil
-}
-
-// forgetScale removes a request, unless there is another one by now.
-func (l *loop) forgetScale(ctx context.Context, r protocol.ScaleRequest) error {
-	return l.options.Store.UpdateState(ctx, func(data map[string]string) {
-		if protocol.ParseScale(data[protocol.KeyScale]) == r {
-			delete(data, protocol.KeyScale)
-		}
-	})
 }

@@ -23,7 +23,7 @@ func TestScaleTasks(t *testing.T) {
 	texts := func(s *scene) []string {
 		var list []string
 		for _, task := range scaleTasks(s.f, s.State()) {
-			list = append(list, task.Text)
+			list = append(list, task.String())
 		}
 		return list
 	}
@@ -42,15 +42,15 @@ func TestScaleTasks(t *testing.T) {
 		{name: "the guard does not know yet", change: func(s *scene) { s.f.State[protocol.KeyDrainable] = "3" }},
 		{name: "the others would have no quorum", change: func(s *scene) { s.Replicas["c"] = replicasOn(101); s.Silence(1) }},
 		{name: "too few for a collection", change: func(s *scene) { s.f.Scale.To, s.Factor = 1, 2 }},
-		{name: "done", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{4, 3} }, want: []string{"scaled down from 4 to 3: removing the request"}},
-		{name: "somebody else has scaled", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{5, 2} },
+		{name: "done", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{From: 4, To: 3} }, want: []string{"scaled down from 4 to 3: removing the request"}},
+		{name: "somebody else has scaled", change: func(s *scene) { s.f.Scale = protocol.ScaleRequest{From: 5, To: 2} },
 			want: []string{"not scaling down from 5 to 2, because somebody has set the number of pods to 3: removing the request"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := wellScene(3)
 			s.Factor, s.Replicas = 1, map[string][]clusterapi.Replica{"c": replicasOn(101, 102)}
-			s.f.Scale, s.f.State = protocol.ScaleRequest{3, 2}, map[string]string{protocol.KeyDrainable: "2"}
+			s.f.Scale, s.f.State = protocol.ScaleRequest{From: 3, To: 2}, map[string]string{protocol.KeyDrainable: "2"}
 			test.change(s)
 			assert.Equal(t, test.want, texts(s))
 		})
@@ -282,8 +282,16 @@ func TestScaleOfARequestThatChanges(t *testing.T) {
 	l, err := newLoop(w.options())
 	require.NoError(t, err)
 	w.request("3 to 1")
-	require.ErrorIs(t, l.scale(t.Context(), protocol.ScaleRequest{3, 2}), errHalt)
+	scaleTo := func(pods int) error {
+		s := wellScene(3)
+		s.Hold("c", 101)
+		s.Factor, s.f.Scale, s.f.State = 1, protocol.ScaleRequest{From: 3, To: pods}, map[string]string{protocol.KeyDrainable: "1"}
+		list := Next(s.f, s.State(), s.h, Settings{}).Tasks
+		require.Len(t, list, 1)
+		return list[0].Do(writer{t.Context(), l.executor, w, s.State()})
+	}
+	require.ErrorIs(t, scaleTo(2), errHalt)
 	assert.Equal(t, 3, w.replicas())
-	require.NoError(t, l.scale(t.Context(), protocol.ScaleRequest{3, 1}))
+	require.NoError(t, scaleTo(1))
 	assert.Equal(t, 1, w.replicas())
 }

@@ -185,7 +185,7 @@ func draining(base string, peers int) func() {
 	looks := 0
 	return func() {
 		l.reconcile(context.Background())
-		if looks++; looks > DefaultConfirm && len(l.drains) == 0 {
+		if looks++; looks > DefaultConfirm && len(l.reporter.drains) == 0 {
 			panic("no drain has begun")
 		}
 	}

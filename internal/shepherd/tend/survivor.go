@@ -71,9 +71,9 @@ func settledSurvivor(f Snapshot, p topology.ClusterState) []Task {
 		default:
 			continue
 		}
-		list = append(list, Task{
-			Annotate: map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, Ordinal: claim.Ordinal,
-			Text: fmt.Sprintf("marking claim %s as that of an ordinary peer: %s", claim.Name, why),
+		list = append(list, annotateClaim{
+			claim.Ordinal, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil},
+			describe("marking claim %s as that of an ordinary peer: %s", claim.Name, why),
 		})
 	}
 	return list

@@ -28,7 +28,7 @@ func (s *scene) seen() topology.ClusterState { return s.f.WithoutLostVoters(s.St
 func TestASurvivorGoesOnAlone(t *testing.T) {
 	t.Parallel()
 	s := survivorScene()
-	o := Next(s.f, s.seen(), Settings{Strategy: plan.Count})
+	o := Next(s.f, s.seen(), s.h, Settings{Strategy: plan.Count})
 	assert.Empty(t, o.Held)
 	assert.Equal(t, peers(102, 103), o.Goal.Lost, "whatever recovery.replaceLostVolumes says")
 	kinds := map[plan.Kind]int{}
@@ -51,7 +51,7 @@ func TestASurvivorOfAnotherDay(t *testing.T) {
 			t.Parallel()
 			s := survivorScene()
 			change(s)
-			o := Next(s.f, s.seen(), Settings{Strategy: plan.Count})
+			o := Next(s.f, s.seen(), s.h, Settings{Strategy: plan.Count})
 			assert.NotEmpty(t, o.Held)
 			assert.Empty(t, o.Plan.Moves)
 		})
@@ -63,14 +63,14 @@ func TestAShardThatIsLostWithTheMajority(t *testing.T) {
 	t.Parallel()
 	s := survivorScene()
 	s.Hold("gone", 102, 103)
-	o := Next(s.f, s.seen(), Settings{Strategy: plan.Count})
+	o := Next(s.f, s.seen(), s.h, Settings{Strategy: plan.Count})
 	for _, m := range o.Plan.Moves {
 		assert.NotEqual(t, "gone", m.Shard.Collection)
 	}
 	s = survivorScene()
 	s.Hold("gone", 102, 103)
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "gone"}: true}
-	o = Next(s.f, s.seen(), Settings{Strategy: plan.Count})
+	o = Next(s.f, s.seen(), s.h, Settings{Strategy: plan.Count})
 	abandoned := 0
 	for _, m := range o.Plan.Moves {
 		if m.Kind == plan.Abandon {
@@ -91,7 +91,7 @@ func TestDropsThatWaitHoldNothingUp(t *testing.T) {
 	s.Hold("gone", 102, 103)
 	s.f.GivenUp = map[plan.ShardName]bool{{Collection: "gone"}: true}
 	p := s.seen()
-	moves := Next(s.f, p, Settings{Strategy: plan.Count}).Plan.Now()
+	moves := Next(s.f, p, s.h, Settings{Strategy: plan.Count}).Plan.Now()
 	assert.Equal(t, plan.DropReplica, moves[0].Kind, "drops come first")
 	now := act.Schedule(act.Possible(p, moves), nil, act.LimitsFor(1, 3))
 	assert.Len(t, now, 1)
@@ -106,8 +106,8 @@ func TestTheDecisionIsForgotten(t *testing.T) {
 	s.Hold("c", 101)
 	tasks := settledSurvivor(s.f, s.seen())
 	assert.Len(t, tasks, 1)
-	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, tasks[0].Annotate)
-	assert.Zero(t, tasks[0].Ordinal)
+	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, tasks[0].(annotateClaim).annotations)
+	assert.Zero(t, tasks[0].(annotateClaim).ordinal)
 }
 
 // TestADecisionThatIsObsolete: the lost peers came back before the survivor was restarted. Without a majority the decision
@@ -119,7 +119,7 @@ func TestADecisionThatIsObsolete(t *testing.T) {
 	s.Silence(2)
 	list := tasks(s.f, s.seen(), Settings{})
 	assert.Len(t, list, 1)
-	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, list[0].Annotate)
+	assert.Equal(t, map[string]*string{protocol.AnnotationSurvivor: nil, protocol.AnnotationSurvived: nil, protocol.AnnotationUnfencedUntil: nil}, list[0].(annotateClaim).annotations)
 	s.Silence(1)
 	assert.Empty(t, tasks(s.f, s.seen(), Settings{}))
 }
@@ -127,7 +127,7 @@ func TestADecisionThatIsObsolete(t *testing.T) {
 func TestALostMajorityIsSaid(t *testing.T) {
 	t.Parallel()
 	said := func(s *scene) bool {
-		for _, note := range Next(s.f, s.seen(), Settings{}).Notes {
+		for _, note := range Next(s.f, s.seen(), s.h, Settings{}).Notes {
 			if note.Reason == MajorityLost {
 				assert.Contains(t, note.Text, "2 of 3 peers lost their volumes, and the others are not a majority")
 				return note.Warning

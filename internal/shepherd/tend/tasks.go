@@ -19,36 +19,6 @@ const (
 	crashAge      = 5 * time.Minute
 )
 
-// Task is a change in Kubernetes, or of the quotas. Exactly one of Annotate, Delete, DeleteClaims, Forget, Scale, Scaled,
-// Replace, Replaced and Quotas is set.
-type Task struct {
-	// Annotate has annotations for the claim of an ordinal; a nil value removes one.
-	Annotate map[string]*string
-	Ordinal  int
-	// Delete is a pod to delete; with Force, without waiting for its kubelet.
-	Delete kube.Pod
-	Force  bool
-	// DeleteClaims are the volumes whose claims to delete.
-	DeleteClaims []kube.Volume
-	// Forget has shards to remove from the list of accepted losses.
-	Forget map[plan.ShardName]bool
-	// Scale is a request to lower the number of pods, which is carried out now. Scaled is one that is done or obsolete,
-	// and is removed.
-	Scale, Scaled protocol.ScaleRequest
-	// Replace is a request to store, Replaced one to remove.
-	Replace, Replaced *protocol.Replacement
-	// Quotas are the quotas that all servers are to have.
-	Quotas *clusterapi.Quotas
-	// Text says what is done and why; it begins with a verb in its -ing form.
-	Text string
-}
-
-// marks reports whether the task only records the peer of a claim, which changes nothing in the cluster.
-func (c Task) marks() bool {
-	_, peer := c.Annotate[protocol.AnnotationPeer]
-	return peer
-}
-
 // tasks returns the tasks that the cluster state requires. It deletes at most one pod at a time.
 func tasks(f Snapshot, p topology.ClusterState, s Settings) []Task {
 	if ok, _ := p.Quorum(); !ok {
@@ -91,7 +61,7 @@ func marks(f Snapshot, p topology.ClusterState) []Task {
 		if claim.Drained != 0 && claim.Drained != m.ID {
 			annotations[protocol.AnnotationDrained] = nil
 		}
-		list = append(list, Task{Annotate: annotations, Ordinal: claim.Ordinal, Text: fmt.Sprintf("marking claim %s as belonging to peer %d", claim.Name, m.ID)})
+		list = append(list, annotateClaim{claim.Ordinal, annotations, describe("marking claim %s as belonging to peer %d", claim.Name, m.ID)})
 	}
 	return list
 }
@@ -142,9 +112,9 @@ func drained(f Snapshot, p topology.ClusterState) []Task {
 		if KnownByOthers(p, claim.Peer) || len(p.Replicas(claim.Peer)) > 0 || !wholeWithout(p, claim.Peer) {
 			continue
 		}
-		list = append(list, Task{
-			Annotate: map[string]*string{protocol.AnnotationDrained: new(protocol.PeerText(claim.Peer))}, Ordinal: claim.Ordinal,
-			Text: fmt.Sprintf("marking claim %s as drained: peer %d has left the cluster", claim.Name, claim.Peer),
+		list = append(list, annotateClaim{
+			claim.Ordinal, map[string]*string{protocol.AnnotationDrained: new(protocol.PeerText(claim.Peer))},
+			describe("marking claim %s as drained: peer %d has left the cluster", claim.Name, claim.Peer),
 		})
 	}
 	return list
@@ -175,6 +145,7 @@ func wholeElsewhere(p topology.ClusterState, s topology.Shard, id clusterapi.Pee
 	})
 }
 
+// KnownByOthers reports whether another live member lists the peer.
 func KnownByOthers(p topology.ClusterState, id clusterapi.PeerID) bool {
 	return slices.ContainsFunc(p.Members, func(m topology.Member) bool { return m.ID != id && p.Live(m.ID) && m.Lists(id) })
 }
@@ -197,7 +168,7 @@ func staleStarts(f Snapshot, p topology.ClusterState) []Task {
 			continue
 		}
 		if why := stale(f, p, pod); why != "" {
-			list = append(list, Task{Delete: pod, Text: fmt.Sprintf("deleting pod %s so that a new pod decides how to start: %s", pod.Name, why)})
+			list = append(list, deletePod{pod: pod, description: describe("deleting pod %s so that a new pod decides how to start: %s", pod.Name, why)})
 		}
 	}
 	return list
@@ -231,5 +202,12 @@ func settledLosses(f Snapshot, p topology.ClusterState) []Task {
 	if len(done) == 0 {
 		return nil
 	}
-	return []Task{{Forget: done, Text: fmt.Sprintf("removing shards from the accepted losses, because they are whole or gone: %v", protocol.ShardNames(done))}}
+	forget := func(data map[string]string) {
+		for _, key := range []string{protocol.KeyAcceptLoss, protocol.KeyAcceptOverwrite} {
+			if list, there := data[key]; there {
+				data[key] = protocol.WithoutLosses(list, done)
+			}
+		}
+	}
+	return []Task{updateState{"LossSettled", forget, describe("removing shards from the accepted losses, because they are whole or gone: %v", protocol.ShardNames(done))}}
 }

@@ -1,6 +1,7 @@
 package tend
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -25,8 +26,8 @@ const quietFor = 10 * time.Minute
 // watched is what was seen of a transfer.
 type watched struct {
 	progress progress
-	// since is when the progress last changed.
-	since time.Time
+	// began is when the transfer was first seen, since when its progress last changed.
+	began, since time.Time
 	// away is since when a peer of the transfer has been away; it is zero while both are there.
 	away time.Time
 }
@@ -62,6 +63,7 @@ func progressOf(p topology.ClusterState, key transferKey, before progress) progr
 
 // seen returns what is known after another observation.
 func (w watched) seen(at time.Time, now progress, bothThere bool) watched {
+	w.began = cmp.Or(w.began, at)
 	if w.since.IsZero() || now != w.progress {
 		w.progress, w.since = now, at
 	}
@@ -114,9 +116,8 @@ func (l *loop) quietNotes(p topology.ClusterState, leaving map[clusterapi.PeerID
 
 // watchTransfers looks at all transfers. It is called at every observation, also at observations that allow no change.
 func (l *loop) watchTransfers(p topology.ClusterState) {
-	l.seen = ages(p, l.seen)
 	transfers := map[transferKey]watched{}
-	for key := range l.seen {
+	for _, key := range transferKeys(p) {
 		before := l.transfers[key]
 		transfers[key] = before.seen(p.At, progressOf(p, key, before.progress), isThere(p, key.from) && isThere(p, key.to))
 	}

@@ -16,10 +16,10 @@ func TestAVerdictOfAnotherVersion(t *testing.T) {
 		s := wellScene(3)
 		s.loseVolume(1)
 		s.f.Claims[1].Verdict = verdict
-		w, tasks, _ := Goals(s.f, s.State(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
+		w, tasks, _ := Goals(s.f, s.State(), s.h, Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
 		assert.Empty(t, w.Lost, verdict)
 		assert.Empty(t, tasks, verdict)
-		o := Next(s.f, s.State(), Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
+		o := Next(s.f, s.State(), s.h, Settings{Strategy: plan.Count, ReplaceLostVolumes: true})
 		for _, m := range o.Plan.Moves {
 			assert.NotEqual(t, clusterapi.PeerID(102), m.From, verdict)
 		}

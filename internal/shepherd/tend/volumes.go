@@ -43,11 +43,11 @@ func (v spaceHistory) arrived(f Snapshot, p topology.ClusterState) map[clusterap
 
 // room returns the free space on the volumes of the peers, as their pods have measured it, without what has arrived
 // since, and without what a quota keeps free.
-func room(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]plan.Room {
+func room(f Snapshot, p topology.ClusterState, h History) map[clusterapi.PeerID]plan.Room {
 	room := map[clusterapi.PeerID]plan.Room{}
 	for _, m := range p.Members {
 		if claim, found := f.claim(m.Ordinal); found && claim.Size > 0 && claim.Peer == m.ID {
-			room[m.ID] = belowQuota(m, plan.Room{Known: true, Free: max(0, claim.Free-f.Arrived[m.ID]), Size: claim.Size})
+			room[m.ID] = belowQuota(m, plan.Room{Known: true, Free: max(0, claim.Free-h.Arrived[m.ID]), Size: claim.Size})
 		}
 	}
 	return room
