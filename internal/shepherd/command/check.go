@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -105,7 +105,7 @@ func checkUpgrade(ctx context.Context, s *settings) error {
 		if err != nil {
 			return err
 		}
-		upgrade := statusscreen.MakeUpgrade(s.upgrade, permit, seen.facts, seen.picture, tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings))
+		upgrade := statusscreen.MakeUpgrade(s.upgrade, permit, seen.facts, seen.picture, decide.Next(seen.facts, seen.picture, decide.History{}, seen.settings))
 		if !upgrade.Ready() && !upgrade.Refused() && time.Now().Add(checkPause).Before(deadline) {
 			select {
 			case <-ctx.Done():

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -20,9 +21,9 @@ type look struct {
 	names    kube.Names
 	client   *kube.Client
 	peers    *peers
-	facts    tend.Snapshot
+	facts    decide.Snapshot
 	picture  topology.ClusterState
-	settings tend.Settings
+	settings decide.Settings
 }
 
 // look asks Kubernetes and every server once.

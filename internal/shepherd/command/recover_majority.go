@@ -13,10 +13,10 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -80,7 +80,7 @@ type rescue struct {
 }
 
 // makeRescue returns what going on with the peer of a pod means, or why it must not be done.
-func makeRescue(f tend.Snapshot, p topology.ClusterState, pod string, lostPods []string) (rescue, error) {
+func makeRescue(f decide.Snapshot, p topology.ClusterState, pod string, lostPods []string) (rescue, error) {
 	var r rescue
 	refuse := func(format string, args ...any) (rescue, error) {
 		return rescue{}, fmt.Errorf("recovering with %s: "+format, append([]any{pod}, args...)...)
@@ -126,7 +126,7 @@ func makeRescue(f tend.Snapshot, p topology.ClusterState, pod string, lostPods [
 }
 
 // expected returns why a peer that does not answer may come back with its data, or "".
-func expected(f tend.Snapshot, m topology.Member, lostPods []string) string {
+func expected(f decide.Snapshot, m topology.Member, lostPods []string) string {
 	if slices.Contains(lostPods, m.Pod) || f.VolumeLost(m) {
 		return ""
 	}

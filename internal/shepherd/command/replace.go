@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
 func replaceCommand(b builder) *cobra.Command {
@@ -44,7 +44,7 @@ func runReplace(ctx context.Context, s *settings, args []string) error {
 	if going := seen.facts.Replacement; going != nil && going.Ordinal == ordinal {
 		return followReplacement(ctx, s, *going)
 	}
-	request, err := tend.NewReplacement(seen.facts, seen.picture, ordinal)
+	request, err := decide.NewReplacement(seen.facts, seen.picture, ordinal)
 	if err != nil {
 		return fmt.Errorf("replacing the peer of %s: %w", args[0], err)
 	}
@@ -73,7 +73,7 @@ func runReplace(ctx context.Context, s *settings, args []string) error {
 func consequences(seen look, r protocol.Replacement) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "Peer %d (%s) leaves the cluster. Its %d replicas move to the other peers, or are copied from them.\n", r.Peer, r.Pod, len(seen.picture.Replicas(r.Peer)))
-	if least, collection := tend.MinReplicas(seen.picture); least >= seen.picture.Size() {
+	if least, collection := decide.MinReplicas(seen.picture); least >= seen.picture.Size() {
 		fmt.Fprintf(&text, "Collection %s has a copy on every peer, so it has one copy less until the new peer has received it.\n", collection)
 	}
 	text.WriteString("These claims are deleted with all their files, including snapshots and audit logs:\n")
@@ -130,10 +130,10 @@ func followReplacement(ctx context.Context, s *settings, r protocol.Replacement)
 }
 
 func replacementProgress(seen look, r protocol.Replacement) string {
-	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
+	outlook := decide.Next(seen.facts, seen.picture, decide.History{}, seen.settings)
 	line := fmt.Sprintf("%d replicas left", len(seen.picture.Replicas(r.Peer)))
 	for _, note := range outlook.Notes {
-		if note.Reason == tend.Replacing {
+		if note.Reason == decide.Replacing {
 			line += "; " + note.Text
 		}
 	}

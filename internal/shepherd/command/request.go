@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 )
 
 // request defines the flags of a command that stores a request for tend.
@@ -58,7 +58,7 @@ func (s *settings) followRequest(ctx context.Context, judge func(look) (line str
 }
 
 // obstacles returns a line for each reason for which a request may not go on. Each begins with a line break.
-func obstacles(o tend.Decision) string {
+func obstacles(o decide.Decision) string {
 	text := ""
 	if o.Held != "" {
 		text += "\n! " + o.Held

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
 func scaleCommand(b builder) *cobra.Command {
@@ -40,7 +40,7 @@ func runScale(ctx context.Context, s *settings, args []string) error {
 	case to > from:
 		return grow(ctx, s, seen, to)
 	}
-	if least, _ := tend.MinReplicas(seen.picture); to < least {
+	if least, _ := decide.MinReplicas(seen.picture); to < least {
 		return fmt.Errorf("scaling down to %d: a collection has a replication factor of %d, which needs as many peers; lower the factor first, or keep %d pods",
 			to, least, least)
 	}
@@ -149,7 +149,7 @@ func follow(ctx context.Context, s *settings, request protocol.ScaleRequest) err
 // progress says what is left on the pods that leave, and how long that takes or why it does not move.
 func progress(seen look, request protocol.ScaleRequest) string {
 	var leaving []statusscreen.Peer
-	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
+	outlook := decide.Next(seen.facts, seen.picture, decide.History{}, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.facts, seen.picture, outlook)
 	for ordinal := request.To; ordinal < request.From; ordinal++ {
 		i := slices.IndexFunc(status.Peers, func(p statusscreen.Peer) bool { return p.Pod == seen.names.Pod(ordinal) })

@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
 func statusCommand(b builder) *cobra.Command {
@@ -32,7 +32,7 @@ func runStatus(ctx context.Context, s *settings, _ []string) error {
 	if err != nil {
 		return err
 	}
-	outlook := tend.Next(seen.facts, seen.picture, tend.History{}, seen.settings)
+	outlook := decide.Next(seen.facts, seen.picture, decide.History{}, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.facts, seen.picture, outlook)
 	status.VolumeSnapshots = s.volumeSnapshotStatus(ctx, seen.client)
 	return s.show(status)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
@@ -117,7 +118,7 @@ func (s *settings) reconcileLeases(ctx context.Context, client *kube.Client) err
 }
 
 // tend runs as the leader until its context ends, which happens when the Lease is lost.
-func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Heartbeat) error {
+func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning decide.Settings, registry prometheus.Registerer, pulse *tend.Heartbeat) error {
 	cache, err := client.Watch(ctx)
 	if err != nil {
 		return err
@@ -143,16 +144,16 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 	})
 }
 
-func (s *settings) planningSettings() (tend.Settings, error) {
+func (s *settings) planningSettings() (decide.Settings, error) {
 	words := []string{string(plan.None), string(plan.Count), string(plan.Size)}
 	if err := oneOf("strategy", s.strategy, words...); err != nil {
-		return tend.Settings{}, err
+		return decide.Settings{}, err
 	}
 	quotas, err := s.parseQuotas()
 	if err != nil {
-		return tend.Settings{}, err
+		return decide.Settings{}, err
 	}
-	return tend.Settings{
+	return decide.Settings{
 		Quotas:             quotas,
 		Strategy:           plan.Strategy(s.strategy),
 		Limit:              s.maxConcurrentTransfers,

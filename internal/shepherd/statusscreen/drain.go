@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -23,7 +23,7 @@ type Drain struct {
 }
 
 // drain returns nil unless a peer that leaves has replicas.
-func drain(p topology.ClusterState, o tend.Decision) *Drain {
+func drain(p topology.ClusterState, o decide.Decision) *Drain {
 	var d Drain
 	var expected time.Duration
 	shards := map[plan.ShardName]bool{}
@@ -39,7 +39,7 @@ func drain(p topology.ClusterState, o tend.Decision) *Drain {
 					shards[plan.ShardName{Collection: c.Name, Shard: s.ID}] = true
 					d.Replicas++
 					d.Bytes += bytes
-					expected += tend.TransferTime(bytes, tend.AssumedSpeed)
+					expected += decide.TransferTime(bytes, decide.AssumedSpeed)
 				}
 			}
 		}
@@ -68,7 +68,7 @@ func (d Drain) String() string {
 	case len(d.Blocked) > 0:
 		state = "blocked (" + strings.Join(d.Blocked, ", ") + ")"
 	case d.Seconds > 0:
-		state = fmt.Sprintf("about %s left at %s/s", time.Duration(d.Seconds)*time.Second, Size(tend.AssumedSpeed))
+		state = fmt.Sprintf("about %s left at %s/s", time.Duration(d.Seconds)*time.Second, Size(decide.AssumedSpeed))
 	}
 	return fmt.Sprintf("draining %d replicas of %s: %s", d.Replicas, Size(d.Bytes), state)
 }

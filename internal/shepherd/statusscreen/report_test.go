@@ -12,11 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -25,8 +25,8 @@ const mib = 1 << 20
 func pod(ordinal int) string { return fmt.Sprintf("q-%d", ordinal) }
 
 // settled is a cluster of n members, 1001 to 1000+n, all Ready, 1001 the leader.
-func settled(n int) (tend.Snapshot, topology.ClusterState) {
-	f := tend.Snapshot{StatefulSet: kube.StatefulSet{UID: "u", Replicas: n}}
+func settled(n int) (decide.Snapshot, topology.ClusterState) {
+	f := decide.Snapshot{StatefulSet: kube.StatefulSet{UID: "u", Replicas: n}}
 	p := topology.ClusterState{At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	var listed []clusterapi.Peer
 	for i := range n {
@@ -56,10 +56,10 @@ func collection(name string, factor int, holders ...[]int) topology.Collection {
 	return c
 }
 
-var settings = tend.Settings{Strategy: plan.Count, Limit: 1}
+var settings = decide.Settings{Strategy: plan.Count, Limit: 1}
 
-func status(f tend.Snapshot, p topology.ClusterState) statusscreen.Status {
-	return statusscreen.MakeStatus("q", "", f, p, tend.Next(f, p, tend.History{}, settings))
+func status(f decide.Snapshot, p topology.ClusterState) statusscreen.Status {
+	return statusscreen.MakeStatus("q", "", f, p, decide.Next(f, p, decide.History{}, settings))
 }
 
 func TestStatusOfASettledCluster(t *testing.T) {
@@ -144,28 +144,28 @@ func TestStatusOfADrain(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name   string
-		change func(*tend.Snapshot, *topology.ClusterState)
+		change func(*decide.Snapshot, *topology.ClusterState)
 		want   string
 	}{
-		{"time and size cover all peers that leave", func(*tend.Snapshot, *topology.ClusterState) {}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
-		{"a silent peer's replica is as large as another copy", func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{"time and size cover all peers that leave", func(*decide.Snapshot, *topology.ClusterState) {}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
+		{"a silent peer's replica is as large as another copy", func(_ *decide.Snapshot, p *topology.ClusterState) {
 			silence(p, 4)
 			p.Collections[0].Shards[1].Replicas[1].Bytes = -1
 		}, "draining 2 replicas of 1.5 GiB: about 1m4s left at 25 MiB/s"},
-		{"each cause is named once", func(f *tend.Snapshot, p *topology.ClusterState) {
+		{"each cause is named once", func(f *decide.Snapshot, p *topology.ClusterState) {
 			for i := range f.Claims {
 				f.Claims[i].Size, f.Claims[i].Free = 1000*mib, mib
 			}
 			p.Collections = append(p.Collections, collection("more", 1, []int{3}))
 			p.Collections[1].Shards[0].Agreed = false
 		}, "draining 3 replicas of 1.5 GiB: blocked (frozen, no-room)"},
-		{"a shard waits for a peer that stays", func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{"a shard waits for a peer that stays", func(_ *decide.Snapshot, p *topology.ClusterState) {
 			silence(p, 1)
 			p.Collections[0].Shards[1].Replicas[1].State = clusterapi.Dead
 		}, "draining 2 replicas of 1.5 GiB: blocked (copy-away)"},
-		{"paused", func(f *tend.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
-		{"the peers are empty", func(_ *tend.Snapshot, p *topology.ClusterState) { p.Collections = nil }, ""},
-		{"no peer leaves", func(f *tend.Snapshot, _ *topology.ClusterState) { f.Scale = protocol.ScaleRequest{} }, ""},
+		{"paused", func(f *decide.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, "draining 2 replicas of 1.5 GiB: held"},
+		{"the peers are empty", func(_ *decide.Snapshot, p *topology.ClusterState) { p.Collections = nil }, ""},
+		{"no peer leaves", func(f *decide.Snapshot, _ *topology.ClusterState) { f.Scale = protocol.ScaleRequest{} }, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -283,7 +283,7 @@ func TestStatusListsPodsInOrderAndThoseWithoutPeer(t *testing.T) {
 func TestStatusSaysWhoMayStop(t *testing.T) {
 	t.Parallel()
 	f, p := settled(3)
-	got := statusscreen.MakeStatus("q", "q-2", f, p, tend.Next(f, p, tend.History{}, settings))
+	got := statusscreen.MakeStatus("q", "q-2", f, p, decide.Next(f, p, decide.History{}, settings))
 	assert.Contains(t, got.Text(), "all shards are whole\nq-2 holds the stop permit\n")
 }
 

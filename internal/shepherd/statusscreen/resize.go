@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
-
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // Resize describes the effect of another number of pods.
@@ -37,7 +36,7 @@ type Load struct {
 }
 
 // MakeResize returns the complete plan for the given number of pods. pod returns the name of the pod of an ordinal.
-func MakeResize(f tend.Snapshot, p topology.ClusterState, settings tend.Settings, pod func(int) string, replicas int) Resize {
+func MakeResize(f decide.Snapshot, p topology.ClusterState, settings decide.Settings, pod func(int) string, replicas int) Resize {
 	before := f.StatefulSet.Replicas
 	if replicas == 0 && before > 0 {
 		return Resize{From: before, Possible: true, Moves: []Move{}, Peers: []Load{}, Notes: []string{
@@ -46,7 +45,7 @@ func MakeResize(f tend.Snapshot, p topology.ClusterState, settings tend.Settings
 	}
 	pods := len(f.Pods)
 	f, p = Imagine(f, p, pod, replicas)
-	outlook := tend.Next(f, p, tend.History{}, settings)
+	outlook := decide.Next(f, p, decide.History{}, settings)
 	r := Resize{From: before, To: replicas, Moves: []Move{}, Peers: []Load{}}
 	if outlook.Held != "" && !f.StatefulSet.Paused {
 		r.Blocked = []string{outlook.Held}
@@ -84,7 +83,7 @@ func MakeResize(f tend.Snapshot, p topology.ClusterState, settings tend.Settings
 
 // Imagine returns the situation after a change of the number of pods: new pods are ready, their peers are members
 // without shards, and a rollout has ended.
-func Imagine(f tend.Snapshot, p topology.ClusterState, pod func(int) string, replicas int) (tend.Snapshot, topology.ClusterState) {
+func Imagine(f decide.Snapshot, p topology.ClusterState, pod func(int) string, replicas int) (decide.Snapshot, topology.ClusterState) {
 	f.StatefulSet.Replicas, f.StatefulSet.Updating = replicas, false
 	f.Pods = slices.Clone(f.Pods)
 	p.Members = slices.Clone(p.Members)

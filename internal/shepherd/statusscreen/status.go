@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -108,7 +108,7 @@ type Note struct {
 }
 
 // MakeStatus summarizes a situation. permit is the pod that holds the stop permit.
-func MakeStatus(name, permit string, f tend.Snapshot, p topology.ClusterState, o tend.Decision) Status {
+func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState, o decide.Decision) Status {
 	s := Status{
 		Permit:      permit,
 		At:          p.At,
@@ -139,7 +139,7 @@ func MakeStatus(name, permit string, f tend.Snapshot, p topology.ClusterState, o
 	return s
 }
 
-func statefulSet(name string, f tend.Snapshot) StatefulSet {
+func statefulSet(name string, f decide.Snapshot) StatefulSet {
 	ready := 0
 	for _, pod := range f.Pods {
 		if pod.Ready {
@@ -169,7 +169,7 @@ func stateOf(s kube.StatefulSet) string {
 }
 
 // peers returns the members and the pods without a member, sorted by ordinal; entries without a pod come last.
-func peers(f tend.Snapshot, p topology.ClusterState, w plan.Goal) []Peer {
+func peers(f decide.Snapshot, p topology.ClusterState, w plan.Goal) []Peer {
 	list := []Peer{}
 	for _, m := range p.Members {
 		peer := Peer{Pod: m.Pod, ID: m.ID, Version: m.Version, State: peerState(p, w, m), Zone: w.Zones[m.ID], Points: -1, Bytes: -1}
@@ -320,7 +320,7 @@ func transfers(p topology.ClusterState) []Transfer {
 }
 
 // volumes leaves out the claims of pods that were scaled away.
-func volumes(f tend.Snapshot) []Volume {
+func volumes(f decide.Snapshot) []Volume {
 	used := map[string]int64{}
 	for _, claim := range f.Claims {
 		if claim.Size > 0 {
@@ -357,7 +357,7 @@ func moves(p topology.ClusterState, planned []plan.Move) []Move {
 	return list
 }
 
-func notes(from []tend.Note) []Note {
+func notes(from []decide.Note) []Note {
 	list := []Note{}
 	for _, n := range from {
 		list = append(list, Note{n.Reason, n.Text, n.Warning})

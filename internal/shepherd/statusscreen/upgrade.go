@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -49,7 +49,7 @@ func (u Upgrade) has(result Result) bool {
 
 // MakeUpgrade checks a cluster before an upgrade to the version of an image's tag. permit is the pod that holds the
 // stop permit.
-func MakeUpgrade(tag, permit string, f tend.Snapshot, p topology.ClusterState, o tend.Decision) Upgrade {
+func MakeUpgrade(tag, permit string, f decide.Snapshot, p topology.ClusterState, o decide.Decision) Upgrade {
 	u := Upgrade{From: versions(p), To: tag}
 	to := serverversion.Parse(tag)
 	u.check("version", path(to, f, p))
@@ -95,7 +95,7 @@ func findings(result Result, texts ...string) []Finding {
 }
 
 // path checks whether the version may follow those that run, and that of the data.
-func path(to serverversion.Minor, f tend.Snapshot, p topology.ClusterState) []Finding {
+func path(to serverversion.Minor, f decide.Snapshot, p topology.ClusterState) []Finding {
 	if !to.Known() {
 		return findings(Cost, "the tag does not begin with a version, so the version cannot be checked")
 	}
@@ -145,7 +145,7 @@ func quorum(p topology.ClusterState) []Finding {
 	return nil
 }
 
-func rollout(permit string, f tend.Snapshot) []Finding {
+func rollout(permit string, f decide.Snapshot) []Finding {
 	var list []Finding
 	if f.StatefulSet.Updating {
 		list = findings(Waits, "a rollout is under way, or a pod is not ready")
@@ -181,12 +181,12 @@ func copies(p topology.ClusterState) []Finding {
 	if len(single) == 0 {
 		return nil
 	}
-	return findings(Cost, "shards with one copy are unavailable while their pod restarts, in the collections "+tend.FirstNames(single, mostReasons))
+	return findings(Cost, "shards with one copy are unavailable while their pod restarts, in the collections "+decide.FirstNames(single, mostReasons))
 }
 
 // space checks the free space of the volumes. A server writes to its volume when it starts, and the copies that have
 // missed writes meanwhile are sent to it.
-func space(f tend.Snapshot, p topology.ClusterState) []Finding {
+func space(f decide.Snapshot, p topology.ClusterState) []Finding {
 	var list []Finding
 	measured := 0
 	for _, m := range p.Members {
@@ -209,19 +209,19 @@ func space(f tend.Snapshot, p topology.ClusterState) []Finding {
 }
 
 func limits(to serverversion.Minor, p topology.ClusterState) []Finding {
-	names := tend.LimitedCollections(p)
+	names := decide.LimitedCollections(p)
 	if len(names) == 0 || to.Compare(serverversion.Quotas) < 0 {
 		return nil
 	}
 	return findings(Cost, fmt.Sprintf("Qdrant %s ignores the disk limit that strict mode sets in the collections %s: set quotas.maxDiskUsagePercent and quotas.enabled=true in the same upgrade",
-		to, tend.FirstNames(names, mostReasons)))
+		to, decide.FirstNames(names, mostReasons)))
 }
 
 // attention repeats what needs a person, as far as no other check says it.
-func attention(f tend.Snapshot, o tend.Decision) []Finding {
+func attention(f decide.Snapshot, o decide.Decision) []Finding {
 	var list []Finding
 	for _, n := range o.Notes {
-		if n.Warning && n.Reason != tend.PeerFull && n.Reason != tend.LimitIgnored {
+		if n.Warning && n.Reason != decide.PeerFull && n.Reason != decide.LimitIgnored {
 			list = append(list, findings(Waits, n.Reason+": "+n.Text)...)
 		}
 	}

@@ -7,14 +7,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // beforeUpgrade is a settled cluster of three whose volumes have room, with two copies of everything.
-func beforeUpgrade() (tend.Snapshot, topology.ClusterState) {
+func beforeUpgrade() (decide.Snapshot, topology.ClusterState) {
 	f, p := settled(3)
 	for i := range f.Claims {
 		f.Claims[i].Free, f.Claims[i].Size, f.Claims[i].Version = 60<<30, 100<<30, serverversion.Parse("1.18.3")
@@ -26,7 +26,7 @@ func beforeUpgrade() (tend.Snapshot, topology.ClusterState) {
 func TestUpgradeThatCanBegin(t *testing.T) {
 	t.Parallel()
 	f, p := beforeUpgrade()
-	u := statusscreen.MakeUpgrade("v1.19.0-unprivileged", "", f, p, tend.Next(f, p, tend.History{}, settings))
+	u := statusscreen.MakeUpgrade("v1.19.0-unprivileged", "", f, p, decide.Next(f, p, decide.History{}, settings))
 	assert.True(t, u.Ready())
 	assert.Equal(t, `from Qdrant 1.18.3 to v1.19.0-unprivileged
 
@@ -52,55 +52,55 @@ func TestUpgrade(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		tag    string // v1.19.0 if empty
-		change func(f *tend.Snapshot, p *topology.ClusterState)
+		change func(f *decide.Snapshot, p *topology.ClusterState)
 		result statusscreen.Result
 		want   string
 	}{
 		{name: "another patch", tag: "1.18.7", result: statusscreen.Fine, want: "it may follow the version that runs"},
 		{name: "a tag without a version", tag: "latest", result: statusscreen.Cost, want: "the tag does not begin with a version"},
 		{name: "a minor version is skipped", tag: "v1.20.0", result: statusscreen.Never, want: "peer 1001 (q-0) runs Qdrant 1.18, and an upgrade goes one minor version at a time: take the latest patch of 1.19 first"},
-		{name: "a version of another chart", tag: "v1.20.0", change: func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{name: "a version of another chart", tag: "v1.20.0", change: func(_ *decide.Snapshot, p *topology.ClusterState) {
 			for i := range p.Members {
 				p.Members[i].Version = "1.19.0"
 			}
 		}, result: statusscreen.Cost, want: "upgrade with the version of the chart for 1.20"},
-		{name: "too old", tag: "v1.17.1", change: func(f *tend.Snapshot, _ *topology.ClusterState) {
+		{name: "too old", tag: "v1.17.1", change: func(f *decide.Snapshot, _ *topology.ClusterState) {
 			for i := range f.Claims {
 				f.Claims[i].Version = serverversion.Minor{}
 			}
 		}, result: statusscreen.Never, want: "the oldest version that is supported is 1.18"},
-		{name: "back to an older version", tag: "v1.18.3", change: func(f *tend.Snapshot, _ *topology.ClusterState) { f.Claims[1].Version = serverversion.Parse("1.19") }, result: statusscreen.Never, want: "the data has been used with Qdrant 1.19"},
-		{name: "an upgrade is under way", change: func(_ *tend.Snapshot, p *topology.ClusterState) { p.Members[2].Version = "1.19.0" }, result: statusscreen.Waits, want: "the servers run different minor versions"},
-		{name: "a peer is away", change: func(_ *tend.Snapshot, p *topology.ClusterState) { p.Members[2].Answers = false }, result: statusscreen.Waits, want: "2 of 3 voters take part in the consensus, and the restart of another one would leave no majority"},
-		{name: "a rollout", change: func(f *tend.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Updating = true }, result: statusscreen.Waits, want: "a rollout is under way"},
-		{name: "a claim on hold", change: func(f *tend.Snapshot, _ *topology.ClusterState) { f.Claims[0].Held = true }, result: statusscreen.Waits, want: "claim qdrant-storage-q-0 is held by its annotation"},
-		{name: "a Dead replica", change: func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{name: "back to an older version", tag: "v1.18.3", change: func(f *decide.Snapshot, _ *topology.ClusterState) { f.Claims[1].Version = serverversion.Parse("1.19") }, result: statusscreen.Never, want: "the data has been used with Qdrant 1.19"},
+		{name: "an upgrade is under way", change: func(_ *decide.Snapshot, p *topology.ClusterState) { p.Members[2].Version = "1.19.0" }, result: statusscreen.Waits, want: "the servers run different minor versions"},
+		{name: "a peer is away", change: func(_ *decide.Snapshot, p *topology.ClusterState) { p.Members[2].Answers = false }, result: statusscreen.Waits, want: "2 of 3 voters take part in the consensus, and the restart of another one would leave no majority"},
+		{name: "a rollout", change: func(f *decide.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Updating = true }, result: statusscreen.Waits, want: "a rollout is under way"},
+		{name: "a claim on hold", change: func(f *decide.Snapshot, _ *topology.ClusterState) { f.Claims[0].Held = true }, result: statusscreen.Waits, want: "claim qdrant-storage-q-0 is held by its annotation"},
+		{name: "a Dead replica", change: func(_ *decide.Snapshot, p *topology.ClusterState) {
 			p.Collections[0].Shards[0].Replicas[0].State = clusterapi.Dead
 		}, result: statusscreen.Waits, want: "shard words/0 is Dead on peer 1001 (q-0)"},
-		{name: "a transfer", change: func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{name: "a transfer", change: func(_ *decide.Snapshot, p *topology.ClusterState) {
 			p.Collections[0].Shards[0].Transfers = []clusterapi.Transfer{{From: 1001, To: 1003}}
 		}, result: statusscreen.Waits, want: "shard words/0 is being transferred from peer 1001 (q-0) to peer 1003 (q-2)"},
-		{name: "one copy", change: func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{name: "one copy", change: func(_ *decide.Snapshot, p *topology.ClusterState) {
 			p.Collections = append(p.Collections, collection("scratch", 1, []int{2}))
 		}, result: statusscreen.Cost, want: "shards with one copy are unavailable while their pod restarts, in the collections scratch"},
-		{name: "a full volume", change: func(f *tend.Snapshot, _ *topology.ClusterState) { f.Claims[1].Free = 1 << 29 }, result: statusscreen.Waits, want: "peer 1002 (q-1) has 512 MiB free of 100 GiB: make room, or grow the volume"},
-		{name: "nobody measures", change: func(f *tend.Snapshot, _ *topology.ClusterState) {
+		{name: "a full volume", change: func(f *decide.Snapshot, _ *topology.ClusterState) { f.Claims[1].Free = 1 << 29 }, result: statusscreen.Waits, want: "peer 1002 (q-1) has 512 MiB free of 100 GiB: make room, or grow the volume"},
+		{name: "nobody measures", change: func(f *decide.Snapshot, _ *topology.ClusterState) {
 			for i := range f.Claims {
 				f.Claims[i].Size = 0
 			}
 		}, result: statusscreen.Cost, want: "no pod has measured the free space"},
-		{name: "a full peer", change: func(_ *tend.Snapshot, p *topology.ClusterState) {
+		{name: "a full peer", change: func(_ *decide.Snapshot, p *topology.ClusterState) {
 			p.Members[1].Quota = &clusterapi.Quota{}
 			p.Members[1].Quota.Exceeded.Disk = true
 		}, result: statusscreen.Waits, want: "peer 1002 (q-1) is over its quota of disk, so pods that share a shard with it would wait"},
-		{name: "limits that are lost", change: func(_ *tend.Snapshot, p *topology.ClusterState) { p.Collections[0].DiskLimit = 90 }, result: statusscreen.Cost, want: "in the collections words: set quotas.maxDiskUsagePercent"},
-		{name: "limits that stay", tag: "v1.18.7", change: func(_ *tend.Snapshot, p *topology.ClusterState) { p.Collections[0].DiskLimit = 90 }, result: statusscreen.Fine, want: "no limit of a collection is lost"},
-		{name: "a claim that cannot be read", change: func(f *tend.Snapshot, _ *topology.ClusterState) {
+		{name: "limits that are lost", change: func(_ *decide.Snapshot, p *topology.ClusterState) { p.Collections[0].DiskLimit = 90 }, result: statusscreen.Cost, want: "in the collections words: set quotas.maxDiskUsagePercent"},
+		{name: "limits that stay", tag: "v1.18.7", change: func(_ *decide.Snapshot, p *topology.ClusterState) { p.Collections[0].DiskLimit = 90 }, result: statusscreen.Fine, want: "no limit of a collection is lost"},
+		{name: "a claim that cannot be read", change: func(f *decide.Snapshot, _ *topology.ClusterState) {
 			f.Unreadable = append(f.Unreadable, f.Claims[2])
 			f.Unreadable[0].Unreadable = "it has no peer id"
 			f.Claims = f.Claims[:2]
 		}, result: statusscreen.Waits, want: "Unreadable: it has no peer id"},
-		{name: "paused", change: func(f *tend.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, result: statusscreen.Cost, want: "shepherd is paused"},
+		{name: "paused", change: func(f *decide.Snapshot, _ *topology.ClusterState) { f.StatefulSet.Paused = true }, result: statusscreen.Cost, want: "shepherd is paused"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -111,7 +111,7 @@ func TestUpgrade(t *testing.T) {
 			if c.change != nil {
 				c.change(&f, &p)
 			}
-			u := statusscreen.MakeUpgrade(c.tag, "", f, p, tend.Next(f, p, tend.History{}, settings))
+			u := statusscreen.MakeUpgrade(c.tag, "", f, p, decide.Next(f, p, decide.History{}, settings))
 			assert.Contains(t, u.Text(), c.want)
 			var results []statusscreen.Result
 			for _, finding := range u.Findings {
@@ -125,5 +125,5 @@ func TestUpgrade(t *testing.T) {
 		})
 	}
 	f, p := beforeUpgrade()
-	assert.Contains(t, statusscreen.MakeUpgrade("v1.19.0", "q-1", f, p, tend.Next(f, p, tend.History{}, settings)).Text(), "q-1 holds the stop permit")
+	assert.Contains(t, statusscreen.MakeUpgrade("v1.19.0", "q-1", f, p, decide.Next(f, p, decide.History{}, settings)).Text(), "q-1 holds the stop permit")
 }

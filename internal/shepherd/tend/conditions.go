@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -41,7 +42,7 @@ const (
 )
 
 // holds reports whether the cluster state confirms a condition. It does not handle moves and tasks.
-func (g condition) holds(f Snapshot, p topology.ClusterState, w plan.Goal) bool {
+func (g condition) holds(f decide.Snapshot, p topology.ClusterState, w plan.Goal) bool {
 	switch g.kind {
 	case conditionRelease:
 		return g == releaseOf(f)
@@ -73,12 +74,12 @@ func (g condition) holds(f Snapshot, p topology.ClusterState, w plan.Goal) bool 
 	}
 }
 
-func releaseOf(f Snapshot) condition {
+func releaseOf(f decide.Snapshot) condition {
 	return condition{kind: conditionRelease, text: fmt.Sprint(f.StatefulSet.UID, " ", f.StatefulSet.Replicas)}
 }
 
 // wholeOf returns the condition for changes that depend on all peers at once.
-func wholeOf(f Snapshot, p topology.ClusterState, w plan.Goal) condition {
+func wholeOf(f decide.Snapshot, p topology.ClusterState, w plan.Goal) condition {
 	var joined, silent []clusterapi.PeerID
 	for _, m := range p.Members {
 		if p.Joined(m.ID) {
@@ -119,7 +120,7 @@ var balancing = condition{kind: conditionMove, text: plan.WhyBalance}
 //
 // A change that is made because a peer is lost depends on that, also at observations without a leader: if the peer answers
 // after all, the change must wait.
-func preconditions(f Snapshot, p topology.ClusterState, w plan.Goal, m plan.Move) (all, keepers []condition) {
+func preconditions(f decide.Snapshot, p topology.ClusterState, w plan.Goal, m plan.Move) (all, keepers []condition) {
 	kind, from := string(m.Kind), m.From
 	if m.Kind == plan.ReplicateShard || m.Kind == plan.MoveShard {
 		kind, from = "copy", 0
@@ -174,7 +175,7 @@ type conditions struct {
 
 // observe counts an observation that can plan changes. drains are the known drains. While a shard moves for balance, nothing else
 // is planned, so moving counts as a planned move.
-func (g *conditions) observe(f Snapshot, p topology.ClusterState, d Decision, drains map[clusterapi.PeerID]*drain, moving bool) {
+func (g *conditions) observe(f decide.Snapshot, p topology.ClusterState, d decide.Decision, drains map[clusterapi.PeerID]*drain, moving bool) {
 	now := map[condition]bool{releaseOf(f): true, wholeOf(f, p, d.Goal): true, balancing: moving}
 	// The peers of a move may differ at the next observation, so count all peers that are possible.
 	for _, m := range p.Members {
@@ -214,7 +215,7 @@ func (g *conditions) observe(f Snapshot, p topology.ClusterState, d Decision, dr
 }
 
 // leaderless counts an observation that sees no leader.
-func (g *conditions) leaderless(f Snapshot, p topology.ClusterState, w plan.Goal) {
+func (g *conditions) leaderless(f decide.Snapshot, p topology.ClusterState, w plan.Goal) {
 	g.confirmed = nil
 	g.confirm.Blind(func(one condition) bool {
 		return one.kind != conditionMove && one.kind != conditionTask && !one.holds(f, p, w)
@@ -232,7 +233,7 @@ func (g *conditions) none() { g.confirmed = g.confirm.Observe() }
 
 // moves returns the moves of the last plan that may begin now: no other move must precede them, and their conditions
 // are confirmed.
-func (g *conditions) moves(f Snapshot, p topology.ClusterState, d Decision) []plan.Move {
+func (g *conditions) moves(f decide.Snapshot, p topology.ClusterState, d decide.Decision) []plan.Move {
 	return slices.DeleteFunc(d.Plan.Now(), func(m plan.Move) bool {
 		all, keepers := preconditions(f, p, d.Goal, m)
 		unconfirmed := func(one condition) bool { return !g.confirmed[one] }
@@ -241,8 +242,8 @@ func (g *conditions) moves(f Snapshot, p topology.ClusterState, d Decision) []pl
 }
 
 // tasks returns the confirmed tasks of the list.
-func (g *conditions) tasks(f Snapshot, list []Task) []Task {
-	return slices.DeleteFunc(slices.Clone(list), func(c Task) bool {
+func (g *conditions) tasks(f decide.Snapshot, list []decide.Task) []decide.Task {
+	return slices.DeleteFunc(slices.Clone(list), func(c decide.Task) bool {
 		return !g.confirmed[releaseOf(f)] || !g.confirmed[condition{kind: conditionTask, text: c.String()}]
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 )
 
@@ -95,7 +96,7 @@ func TestConditions(t *testing.T) {
 				s.Hold("c", 101, 104)
 				change(s)
 				p := s.State()
-				o := Next(s.f, p, s.h, Settings{Strategy: plan.Count})
+				o := decide.Next(s.f, p, s.h, decide.Settings{Strategy: plan.Count})
 				if o.Leaderless {
 					g.leaderless(s.f, p, o.Goal)
 					assert.Empty(t, o.Plan.Moves)
@@ -127,7 +128,7 @@ func TestADropNeedsOneCopyThatIsThereEachTime(t *testing.T) {
 				}
 			}
 			p := s.State()
-			o := Next(s.f, p, s.h, Settings{})
+			o := decide.Next(s.f, p, s.h, decide.Settings{})
 			g.observe(s.f, p, o, nil, false)
 			if len(o.Plan.Now()) == 1 && o.Plan.Now()[0].Kind == plan.DropReplica {
 				planned++

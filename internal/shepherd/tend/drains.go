@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -51,8 +51,8 @@ func (l *loop) reportDrains(ctx context.Context, p topology.ClusterState, leavin
 		seconds := p.At.Sub(d.began).Seconds()
 		switch {
 		case d.failed:
-			l.options.Log.InfoContext(ctx, "a peer whose drain failed is no longer leaving", "peer", d.name, "removed", !KnownByOthers(p, id))
-		case KnownByOthers(p, id):
+			l.options.Log.InfoContext(ctx, "a peer whose drain failed is no longer leaving", "peer", d.name, "removed", !decide.KnownByOthers(p, id))
+		case decide.KnownByOthers(p, id):
 			l.reporter.metrics.drains.WithLabelValues(turnedRound).Inc()
 			l.reporter.record(ctx, slog.LevelInfo, "DrainTurnedRound", fmt.Sprintf("%s no longer leaves: its drain ended with %d of %d replicas left, after %.1f seconds",
 				d.name, len(p.Replicas(id)), d.all, seconds))
@@ -81,20 +81,8 @@ func (l *loop) recordFailedDrain(ctx context.Context, p topology.ClusterState, i
 		}
 		l.reporter.metrics.drains.WithLabelValues(failed).Inc()
 		l.reporter.record(ctx, slog.LevelWarn, "DrainFailed", fmt.Sprintf("the pod of %s is gone, and %d of %d replicas are left on its volume: %s; scaling up to %d brings them back",
-			d.name, d.left, d.all, FirstNames(names, MostNames), m.Ordinal+1))
+			d.name, d.left, d.all, decide.FirstNames(names, decide.MostNames), m.Ordinal+1))
 	}
-}
-
-// MostNames is how many names a note lists.
-const MostNames = 10
-
-// FirstNames returns the first names of a list, at most so many, and how many more there are.
-func FirstNames(names []string, most int) string {
-	text := strings.Join(names[:min(len(names), most)], ", ")
-	if more := len(names) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
 }
 
 // rebalance is a rebalance that this process started.
@@ -105,7 +93,7 @@ type rebalance struct {
 }
 
 // reportRebalance logs the end of a rebalance: it is finished, or something more urgent interrupted it.
-func (l *loop) reportRebalance(ctx context.Context, p topology.ClusterState, o Decision) {
+func (l *loop) reportRebalance(ctx context.Context, p topology.ClusterState, o decide.Decision) {
 	r := l.reporter.rebalance
 	if r == nil || l.snapshot.Comparisons.Balancing() {
 		return

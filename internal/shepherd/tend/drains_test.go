@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 )
 
 // refusesToMove is a server that never moves shard 0.
@@ -78,7 +79,7 @@ func TestATransferThatHangsHoldsUpNoOther(t *testing.T) {
 		time.Sleep(quietFor/2 + time.Minute)
 		assert.Equal(t, 1, w.onPeer(3, 6))
 		assert.True(t, w.told("TransferQuiet: the transfer of shard c/0 from peer 1004 (q-3) to peer 1001 (q-0) has shown no progress for 10 minutes"), w.events)
-		assert.InDelta(t, 1, w.metric("blocked", TransferQuiet), 0)
+		assert.InDelta(t, 1, w.metric("blocked", decide.TransferQuiet), 0)
 	})
 }
 

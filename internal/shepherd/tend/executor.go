@@ -13,6 +13,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -103,7 +104,7 @@ func (e *executor) attempt(ctx context.Context, b *backoff[subject], s subject, 
 }
 
 // do executes those of the tasks that are due, and forgets the retries of earlier tasks of the same kind.
-func (e *executor) do(ctx context.Context, p topology.ClusterState, kind subjectKind, tasks, due []Task) {
+func (e *executor) do(ctx context.Context, p topology.ClusterState, kind subjectKind, tasks, due []decide.Task) {
 	current := map[string]bool{}
 	for _, task := range tasks {
 		current[task.String()] = true
@@ -125,8 +126,8 @@ func (e *executor) do(ctx context.Context, p topology.ClusterState, kind subject
 // growAtOnce bounds the calls of one reconciliation.
 const growAtOnce = 10
 
-func (e *executor) grow(ctx context.Context, p topology.ClusterState, tasks []Task) {
-	due := slices.DeleteFunc(slices.Clone(tasks), func(t Task) bool { return e.retries.waits(subject{aboutGrowth, t.String()}, time.Now()) })
+func (e *executor) grow(ctx context.Context, p topology.ClusterState, tasks []decide.Task) {
+	due := slices.DeleteFunc(slices.Clone(tasks), func(t decide.Task) bool { return e.retries.waits(subject{aboutGrowth, t.String()}, time.Now()) })
 	e.do(ctx, p, aboutGrowth, tasks, due[:min(len(due), growAtOnce)])
 }
 

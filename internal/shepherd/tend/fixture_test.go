@@ -18,6 +18,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -288,7 +289,7 @@ func (w *fixture) options() Options {
 		Kubernetes: counted{w}, Store: w, Events: w,
 		Peer:     w.peer,
 		Pod:      func(ordinal int) string { return fmt.Sprintf("q-%d", ordinal) },
-		Settings: Settings{Strategy: plan.Count, Limit: 1},
+		Settings: decide.Settings{Strategy: plan.Count, Limit: 1},
 		Interval: 10 * time.Millisecond, Fast: 2 * time.Millisecond, Timeout: time.Second,
 		Backoff: 2 * time.Millisecond, MaxBackoff: 20 * time.Millisecond,
 		Registerer: w.registry,

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -99,10 +100,10 @@ const (
 )
 
 // show sets all gauges from one observation.
-func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map[transferKey]watched) {
+func (m *metrics) show(f decide.Snapshot, p topology.ClusterState, d decide.Decision, seen map[transferKey]watched) {
 	m.paused.Set(number(f.StatefulSet.Paused))
 	m.unsupported.Set(number(p.Unsupported() != ""))
-	least, _ := MinReplicas(p)
+	least, _ := decide.MinReplicas(p)
 	m.minimum.Set(float64(least))
 	m.forced.Reset()
 	m.fenced.Reset()
@@ -118,7 +119,7 @@ func (m *metrics) show(f Snapshot, p topology.ClusterState, d Decision, seen map
 	gone, joined := 0, 0
 	answering := false
 	for _, member := range p.Members {
-		if WithoutPod(f, p, member) {
+		if decide.WithoutPod(f, p, member) {
 			gone++
 		}
 		if p.Joined(member.ID) && !d.Goal.Leaving[member.ID] {
@@ -183,4 +184,9 @@ func number(yes bool) float64 {
 		return 1
 	}
 	return 0
+}
+
+// causes are the values of topology.Cause, for the metric.
+var causes = []topology.Cause{
+	topology.Unreachable, topology.RefusedKey, topology.Slow, topology.Failing, topology.Malformed, topology.Disabled,
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -47,7 +48,7 @@ const (
 func (f *ongoingMove) observe(p topology.ClusterState) (result outcome, moved topology.Replica) {
 	switch f.move.Kind {
 	case plan.RemovePeer:
-		return f.due(p.At, !KnownByOthers(p, f.move.From), f.patience()), moved
+		return f.due(p.At, !decide.KnownByOthers(p, f.move.From), f.patience()), moved
 	case plan.DropReplica:
 		shard, known := p.Shard(f.move.Shard.Collection, f.move.Shard.Shard)
 		_, there := shard.On(f.move.From)

@@ -12,12 +12,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -65,28 +64,6 @@ type Peer interface {
 	compare.Reader
 }
 
-// Settings are the values that decisions depend on.
-type Settings struct {
-	Strategy plan.Strategy
-	// Limit is the number of transfers that may be in progress at the same time; values below 1 count as 1.
-	Limit              int
-	ReplaceLostVolumes bool
-	// DeleteClaims allows replacements. LostNodeAfter is how long the node of a local volume must be away until its peer is
-	// replaced without an operator; 0 means never.
-	DeleteClaims  bool
-	LostNodeAfter time.Duration
-	// Grow says whether claims grow to the sizes of their templates. ResizeRestartAfter is how long a file system may take
-	// to follow before its pod is restarted.
-	Grow               bool
-	ResizeRestartAfter time.Duration
-	// Untouched are collections that balancing does not move.
-	Untouched []string
-	// DropSurplus says whether to drop all replicas beyond the replication factor, not only those that shepherd made.
-	DropSurplus bool
-	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
-	Quotas *clusterapi.Quotas
-}
-
 // Options configure Run. Zero durations and counts mean the defaults in parentheses.
 type Options struct {
 	Kubernetes Kubernetes
@@ -97,7 +74,7 @@ type Options struct {
 	Pod func(ordinal int) string
 	// Ordinals is the number of ordinals whose claims are read, from 0 (16).
 	Ordinals int
-	Settings Settings
+	Settings decide.Settings
 	// Method is the method of shard transfers; if it is empty, act.Actor.MethodOf chooses.
 	Method  string
 	Compare consistency.Settings

@@ -20,6 +20,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -125,7 +126,7 @@ func TestDrain(t *testing.T) {
 		w.calm()
 		assert.Empty(t, w.cluster.Changes())
 		assert.Zero(t, w.claim(3).Drained)
-		assert.InDelta(t, 1, w.metric("blocked", DrainBlocked), 0)
+		assert.InDelta(t, 1, w.metric("blocked", decide.DrainBlocked), 0)
 		assert.InDelta(t, 1, w.metric("peers_without_pod"), 0)
 		w.eventually("the drain has failed", func() bool {
 			return w.told("DrainFailed: the pod of peer 1004 (q-3) is gone, and 1 of 1 replicas are left on its volume: c/0; scaling up to 4 brings them back")
@@ -434,8 +435,8 @@ func TestNothingIsChanged(t *testing.T) {
 			if c.name == "with the wrong key" {
 				assert.InDelta(t, 5, w.metric("servers_without_answer", "refused-key"), 0)
 				assert.InDelta(t, 0, w.metric("servers_without_answer", "unreachable"), 0)
-				assert.InDelta(t, 1, w.metric("blocked", KeyRefused), 0)
-				assert.True(t, w.told(KeyRefused), "an Event")
+				assert.InDelta(t, 1, w.metric("blocked", decide.KeyRefused), 0)
+				assert.True(t, w.told(decide.KeyRefused), "an Event")
 			}
 			assert.Empty(t, w.cluster.Changes())
 			assert.Equal(t, claim, w.claim(4))
@@ -467,7 +468,7 @@ func TestOneClaimThatCannotBeReadStopsNothingElse(t *testing.T) {
 		w.eventually("drained", func() bool { return w.claim(3).Drained == leaver })
 		assert.True(t, w.whole("c", 10, 2, 3))
 		assert.True(t, w.told("Unreadable: reading claim qdrant-storage-q-1: so it is"))
-		assert.InDelta(t, 1, w.metric("blocked", Unreadable), 0)
+		assert.InDelta(t, 1, w.metric("blocked", decide.Unreadable), 0)
 		w.cluster.Server(3).Stop()
 		w.edit(func() {
 			delete(w.pods, 3)
@@ -549,8 +550,8 @@ func TestAThousandBlockedShardsDoNotHoldUpALook(t *testing.T) {
 		time.Sleep(time.Minute)
 		cancel()
 		<-written
-		assert.InDelta(t, shards, w.metric("blocked", DrainBlocked), 0, "the metric counts all of them")
-		assert.Equal(t, 1, strings.Count(w.logged(), "reason="+DrainBlocked), "one cause, one line")
+		assert.InDelta(t, shards, w.metric("blocked", decide.DrainBlocked), 0, "the metric counts all of them")
+		assert.Equal(t, 1, strings.Count(w.logged(), "reason="+decide.DrainBlocked), "one cause, one line")
 		assert.Less(t, len(w.events), 5)
 		assert.InDelta(t, 0, w.metric("events_lost_total"), 0)
 	})
@@ -563,14 +564,14 @@ func TestAThousandNotes(t *testing.T) {
 		w := newFixture(t, 3, qdranttest.Options{})
 		l, err := newLoop(w.options())
 		require.NoError(t, err)
-		var o Decision
+		var o decide.Decision
 		for i := range 1000 {
-			o.Notes = append(o.Notes, Note{Reason: PodWaits, Text: fmt.Sprintf("pod %d waits", i), Warning: true})
+			o.Notes = append(o.Notes, decide.Note{Reason: decide.PodWaits, Text: fmt.Sprintf("pod %d waits", i), Warning: true})
 		}
 		for range 5 {
 			l.reporter.recordNotes(t.Context(), o)
 		}
-		assert.Equal(t, notesReported+1, strings.Count(w.logged(), "reason="+PodWaits))
+		assert.Equal(t, notesReported+1, strings.Count(w.logged(), "reason="+decide.PodWaits))
 		assert.Contains(t, w.logged(), fmt.Sprintf("and %d more like these", 1000-notesReported))
 	})
 }
@@ -586,16 +587,16 @@ func TestANoteWhoseTextChanges(t *testing.T) {
 		told := func(looks int) int {
 			for range looks {
 				free++
-				o := Decision{Notes: []Note{{Reason: DrainBlocked, Subject: "no room on q-0", Warning: true, Text: fmt.Sprintf("q-0 has %d MiB", free)}}}
+				o := decide.Decision{Notes: []decide.Note{{Reason: decide.DrainBlocked, Subject: "no room on q-0", Warning: true, Text: fmt.Sprintf("q-0 has %d MiB", free)}}}
 				l.reporter.recordNotes(t.Context(), o)
 				time.Sleep(time.Second)
 			}
-			return strings.Count(w.logged(), "reason="+DrainBlocked)
+			return strings.Count(w.logged(), "reason="+decide.DrainBlocked)
 		}
 		assert.Zero(t, told(2))
 		assert.Equal(t, 1, told(60))
 		assert.Equal(t, 2, told(10*60))
-		l.reporter.recordNotes(t.Context(), Decision{})
+		l.reporter.recordNotes(t.Context(), decide.Decision{})
 		assert.Contains(t, w.logged(), `msg="resolved: q-0 has`)
 	})
 }

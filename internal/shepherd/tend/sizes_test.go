@@ -23,6 +23,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
@@ -162,7 +163,7 @@ func TestMain(m *testing.M) {
 // observing returns a look of a sidecar, which plans nothing.
 func observing(base string, peers int) func() {
 	o := &topology.Observer{Timeout: 10 * time.Minute}
-	targets := Targets(Snapshot{StatefulSet: kube.StatefulSet{Replicas: peers}}, podOf, func(pod string) Peer { return serverOf(base, pod) })
+	targets := Targets(decide.Snapshot{StatefulSet: kube.StatefulSet{Replicas: peers}}, podOf, func(pod string) Peer { return serverOf(base, pod) })
 	return func() {
 		p, _ := o.Observe(context.Background(), targets)
 		if whole, why := p.Whole(); !whole || len(p.Collections) == 0 {
@@ -177,7 +178,7 @@ func draining(base string, peers int) func() {
 	l, err := newLoop(Options{
 		Kubernetes: release, Store: release, Pod: podOf, Peer: func(pod string) Peer { return serverOf(base, pod) },
 		Ordinals: peers, Timeout: 10 * time.Minute, Interval: time.Nanosecond, // no time must pass between two looks
-		Settings: Settings{Strategy: plan.Count, Limit: 1},
+		Settings: decide.Settings{Strategy: plan.Count, Limit: 1},
 	})
 	if err != nil {
 		panic(err)

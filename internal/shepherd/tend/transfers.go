@@ -2,6 +2,7 @@ package tend
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -102,11 +104,11 @@ func (l *loop) quiet(at time.Time) map[transferKey]bool {
 }
 
 // quietNotes reports the quiet transfers from peers that leave: their drains wait for them.
-func (l *loop) quietNotes(p topology.ClusterState, leaving map[clusterapi.PeerID]bool) []Note {
-	var notes []Note
+func (l *loop) quietNotes(p topology.ClusterState, leaving map[clusterapi.PeerID]bool) []decide.Note {
+	var notes []decide.Note
 	for _, key := range slices.SortedFunc(maps.Keys(l.quiet(p.At)), transferKey.compare) {
 		if leaving[key.from] {
-			notes = append(notes, Note{Reason: TransferQuiet, Count: 1, Warning: true, Text: fmt.Sprintf("the transfer of shard %s from %s to %s has shown no progress for %.0f minutes: "+
+			notes = append(notes, decide.Note{Reason: decide.TransferQuiet, Count: 1, Warning: true, Text: fmt.Sprintf("the transfer of shard %s from %s to %s has shown no progress for %.0f minutes: "+
 				"the receiving peer may be unpacking a large shard; if it hangs, abort it as docs/alerts/ShepherdTransferStuck.md says",
 				key.name(), p.Name(key.from), p.Name(key.to), quietFor.Minutes())})
 		}
@@ -135,7 +137,7 @@ func isThere(p topology.ClusterState, id clusterapi.PeerID) bool {
 // 0 for a peer without a pod, which has no server.
 func (l *loop) patience(p topology.ClusterState, key transferKey) time.Duration {
 	for _, id := range []clusterapi.PeerID{key.from, key.to} {
-		if m, known := p.Member(id); known && WithoutPod(l.snapshot, p, m) {
+		if m, known := p.Member(id); known && decide.WithoutPod(l.snapshot, p, m) {
 			return 0
 		}
 	}
@@ -144,4 +146,20 @@ func (l *loop) patience(p topology.ClusterState, key transferKey) time.Duration 
 
 func (k transferKey) name() plan.ShardName {
 	return plan.ShardName{Collection: k.collection, Shard: k.shard}
+}
+
+// abortStuck aborts transfers that will not end by themselves: a peer of them has been away for a long time, or they
+// have shown no progress for a very long time. The server aborts the first kind itself when that peer comes back, but
+// until then the shard could not be changed.
+func (l *loop) abortStuck(ctx context.Context, p topology.ClusterState) {
+	for _, key := range slices.SortedFunc(maps.Keys(l.transfers), transferKey.compare) {
+		w, shard := l.transfers[key], key.name()
+		why := w.stuck(p.At, l.patience(p, key))
+		if why == "" || !w.away.IsZero() && !l.conditions.confirmed[key.stuck()] || l.snapshot.GivenUp[shard] {
+			continue
+		}
+		if l.executor.abort(ctx, p, key) {
+			l.options.Log.WarnContext(ctx, "aborted a transfer", "shard", shard.String(), "from", key.from, "to", key.to, "why", why)
+		}
+	}
 }
