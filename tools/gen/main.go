@@ -144,7 +144,7 @@ func writeReferences(dir string, check bool) error {
 		if err != nil {
 			return fmt.Errorf("printing the reference of %s: %w", name, err)
 		}
-		if err := update(filepath.Join(dir, name+".md"), text, check); err != nil {
+		if err := update(filepath.Join(dir, name+".md"), []byte(shareFlags(string(text))), check); err != nil {
 			return err
 		}
 	}
