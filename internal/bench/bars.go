@@ -75,7 +75,7 @@ func (r *Report) speedBar(against, name string, floor float64) Bar {
 		Verdict: stat.Judged(stat.AtLeast(c.Speed, floor), c.Control), Note: unreliable(c.Control, c.Speed),
 	}.orNothing(c.Speed, r.whyNot(against))
 	if b.Note == "" && c.WithoutStart.N > 0 {
-		b.Note = fmt.Sprintf("%sx if starting its processes were free", spread(c.WithoutStart, "%.2f"))
+		b.Note = fmt.Sprintf("%sx without process startup", spread(c.WithoutStart, "%.2f"))
 	}
 	return b
 }
@@ -121,12 +121,12 @@ func (p ProfileReport) recallBar() Bar {
 	return b
 }
 
-// createLimit is the guide's, in milliseconds.
+// createLimit is the target, in milliseconds.
 const createLimit = 1000
 
 func (r *Report) createBar() Bar {
 	b := Bar{
-		Name: fmt.Sprintf("guide: create a collection (slowest of %d)", creations), Wanted: "< 1 s", Measured: "–", Verdict: stat.NotMeasured,
+		Name: fmt.Sprintf("create a collection (slowest of %d)", creations), Wanted: "< 1 s", Measured: "–", Verdict: stat.NotMeasured,
 		Asked: slices.Contains(r.Settings.Phases, PhaseCreate), Note: "not asked for",
 	}
 	if b.Asked {
@@ -145,12 +145,12 @@ func (r *Report) createBar() Bar {
 func (p Promise) bar(profile Profile) Bar {
 	first := p.Steps[0]
 	b := Bar{
-		Name:     fmt.Sprintf("guide: %.0f %s (%s)", p.Rate, p.Name, profile.Name),
+		Name:     fmt.Sprintf("%.0f %s (%s)", p.Rate, p.Name, profile.Name),
 		Wanted:   fmt.Sprintf("p95 < %.0f ms", p.LimitMs),
 		Measured: fmt.Sprintf("p95 %.1f ms at %.0f a second (n %d)", first.Latency.P95, first.Achieved, first.Latency.N),
 		Verdict:  stat.Fail,
 		Asked:    true,
-		Note:     fmt.Sprintf("holds at %.0f a second", p.HoldsAt),
+		Note:     fmt.Sprintf("sustains %.0f a second", p.HoldsAt),
 	}
 	if first.Holds {
 		b.Verdict = stat.Pass
@@ -159,7 +159,7 @@ func (p Promise) bar(profile Profile) Bar {
 		b.Measured += fmt.Sprintf(", %d failed", first.Failed)
 	}
 	if p.HoldsAt == 0 {
-		b.Note = fmt.Sprintf("does not hold at %.0f a second either", p.Steps[len(p.Steps)-1].Rate)
+		b.Note = fmt.Sprintf("does not sustain %.0f a second either", p.Steps[len(p.Steps)-1].Rate)
 	}
 	if p.Recall > 0 {
 		b.Note += fmt.Sprintf("; ef %d, recall@10 %.3f", profile.EF, p.Recall)
@@ -174,12 +174,12 @@ func (i Idle) bar(profile Profile) Bar {
 	}
 	if i.Opened == i.Connections && i.Alive == i.Connections {
 		b.Verdict = stat.Pass
-		b.Note = fmt.Sprintf("%.0f searches a second among them, %.0f without", i.Among.QPS.Median, i.Alone.QPS.Median)
+		b.Note = fmt.Sprintf("%.0f searches a second with them, %.0f without", i.Among.QPS.Median, i.Alone.QPS.Median)
 	}
 	return b
 }
 
-// spread is a figure as tables have it: the median, and the least and the most.
+// spread is a figure as tables have it: the median, and the minimum and maximum.
 func spread(s stat.Spread, format string) string {
 	switch s.N {
 	case 0:

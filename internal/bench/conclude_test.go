@@ -114,9 +114,9 @@ func TestBars(t *testing.T) {
 		"search: processor time of the client, against go-client":               stat.NotMeasured,
 		"search for 1000 hits: processor time of the client, against go-client": stat.NotMeasured,
 		"recall@10: profile default (m 16, ef_construct 100) at ef 128":         stat.Pass,
-		"guide: create a collection (slowest of 20)":                            stat.Fail,
-		"guide: 500 searches a second (default)":                                stat.Fail,
-		"guide: 1000 inserts a second, one a call, waiting (default)":           stat.Fail,
+		"create a collection (slowest of 20)":                                   stat.Fail,
+		"500 searches a second (default)":                                       stat.Fail,
+		"1000 inserts a second, one a call, waiting (default)":                  stat.Fail,
 		"10 idle connections (default)":                                         stat.Fail,
 	}, verdicts)
 	assert.Len(t, unmet(r), 6)
@@ -156,7 +156,7 @@ func TestUnmetBars(t *testing.T) {
 
 	r = &Report{Settings: Settings{Phases: []string{PhaseCreate}, Against: []string{againstRaw}}}
 	r.judge()
-	assert.Equal(t, []string{"guide: create a collection (slowest of 20)"}, unmet(r), "nothing is compared without the phase")
+	assert.Equal(t, []string{"create a collection (slowest of 20)"}, unmet(r), "nothing is compared without the phase")
 }
 
 // What was measured before an end is concluded from the rounds that there are.
@@ -237,7 +237,7 @@ func TestUnreadFiguresAreDashes(t *testing.T) {
 	t.Parallel()
 	r := sampleReport()
 	text := r.markdown(nil, "")
-	assert.Contains(t, text, "| server's memory at its highest | – |")
+	assert.Contains(t, text, "| server's peak memory | – |")
 	assert.NotContains(t, text, "| 0.00 |")
 	assert.Zero(t, ingestion{uploads: []float64{1}, serverCPU: []float64{0}}.concluded(1, 0).ServerCPU.N)
 	several := Level{Latency: stat.Latency{P50: 1, P95: 2, P99: 3}, P95: stat.Spread{Median: 2, Min: 1.5, Max: 2.5, N: 5}}
@@ -253,7 +253,7 @@ func TestTheCommitIsThisRepositorys(t *testing.T) {
 	assert.False(t, isOurs(other))
 }
 
-// No step of the guide writes over what an earlier one has written, also after the words have come to their end.
+// No step of the phase guide writes over what an earlier one has written, also after the words have come to their end.
 func TestTheGuideWritesNewPoints(t *testing.T) {
 	t.Parallel()
 	s := &session{data: data{base: wordvectors.Set{Words: []string{"a", "b"}, Vectors: [][]float32{{1}, {2}}}}}
@@ -287,15 +287,15 @@ func TestMarkdown(t *testing.T) {
 	r.Error = "interrupted"
 	text := r.markdown(r.plots(), "")
 	for _, want := range []string{
-		"**The run ended before its time:** interrupted",
+		"**The run ended early:** interrupted",
 		"| 500 (400–600) | 1.0 / 2.0 / 3.0 |",
-		"holds at 250 a second",
-		"does not hold at 125 a second either",
+		"sustains 250 a second",
+		"does not sustain 125 a second either",
 		"lowered to 1 KiB",
 		`a \| b`,
 		`"m": "16"`,
 		"![Recall and searches a second](recall-qps.svg)",
-		"1000 points a second are asked for",
+		"1000 points a second offered",
 	} {
 		assert.Contains(t, text, want)
 	}

@@ -321,10 +321,10 @@ func (r *filesRun) markdown(loads []*fileLoads) string {
 	p.line("# Benchmark of large files")
 	p.line("")
 	p.line("`vector load` reads %d vectors of %d dimensions, which are random, in %d clusters, and have no payload.", r.points, r.dimension, clusters)
-	p.line("The file of JSON lines has a part of them.")
+	p.line("The file of JSON lines has a subset.")
 	p.line("`%s` is a plain loop over go-client: the same batches of %d points in %d streams, without checks and retries.", rawLoop, r.batch, streams)
-	p.line("All loads end when the server has applied everything and its exact count is right. It builds no index meanwhile.")
-	p.line("Figures are medians with the least and the most of %d rounds in parentheses.", r.rounds)
+	p.line("All loads end when the server has applied everything and its exact count matches. It builds no index meanwhile.")
+	p.line("Figures are medians with the minimum and maximum of %d rounds in parentheses.", r.rounds)
 	raw := loads[0].column(func(l fileLeg) float64 { return l.Rate })
 	var rows [][]string
 	for _, l := range loads {
@@ -344,8 +344,8 @@ func (r *filesRun) markdown(loads []*fileLoads) string {
 		})
 	}
 	p.table([]string{
-		"", "rows", "file", "rows a second", "of the plain loop", "client CPU ms/1000", "server CPU ms/1000", "client memory MiB: until half of the time, at all",
-		"requests sent again",
+		"", "rows", "file", "rows a second", "of the plain loop", "client CPU ms/1000", "server CPU ms/1000", "client memory MiB: first half, peak",
+		"retries",
 	}, rows)
 	m, v := r.report.Machine, r.report.Versions
 	p.line("%s, %d processors, %s; Qdrant %s on the same machine; commit %s; %s.", m.System, m.Processors, orDash(m.Processor), v.Server, orDash(v.Commit),

@@ -34,21 +34,21 @@ func (p *page) row(cells []string) {
 	p.WriteString("|\n")
 }
 
-// markdown is the report for people. Figures are medians with the least and the most of the rounds or pairs. The
+// markdown is the report for people. Figures are medians with the minimum and maximum of the rounds or pairs. The
 // plots are in a directory relative to the report's, "" being the same.
 func (r *Report) markdown(plots []plotted, directory string) string {
 	p := &page{}
 	p.line("# Benchmark")
 	p.line("")
-	p.line("%s, %d points of %d dimensions (tier %s), %d queries kept apart, %d shards of %d segments, %s; %.0f s on %s.",
+	p.line("%s, %d points of %d dimensions (tier %s), %d held-out queries, %d shards of %d segments, %s; %.0f s on %s.",
 		r.Data.Set, r.Data.Points, r.Data.Dim, r.Settings.Tier, r.Data.Queries, r.Settings.Shards, r.Settings.Segments,
 		"Cosine", r.Seconds, r.Started.Format("2006-01-02 15:04 MST"))
-	p.line("Figures are medians with the least and the most of the rounds or pairs in parentheses; n is the number of calls.")
+	p.line("Figures are medians with the minimum and maximum of the rounds or pairs in parentheses; n is the number of calls.")
 	if r.Error != "" {
 		p.line("")
-		p.line("**The run ended before its time:** %s", r.Error)
+		p.line("**The run ended early:** %s", r.Error)
 	}
-	r.writeBars(p)
+	r.writeSummary(p)
 	r.writeComparisons(p)
 	for _, profile := range r.Profiles {
 		profile.write(p)
@@ -65,35 +65,27 @@ func (r *Report) markdown(plots []plotted, directory string) string {
 	return strings.TrimRight(strings.ReplaceAll(p.String(), "\n\n\n", "\n\n"), "\n") + "\n"
 }
 
-func (r *Report) writeBars(p *page) {
+func (r *Report) writeSummary(p *page) {
 	p.line("")
-	p.line("## Bars")
+	p.line("## Summary")
 	rows := make([][]string, 0, len(r.Bars))
 	for _, b := range r.Bars {
-		rows = append(rows, []string{b.Name, b.Wanted, b.Measured, verdict(b.Verdict), b.Note})
+		rows = append(rows, []string{b.Name, b.Measured, b.Note})
 	}
-	p.table([]string{"", "bar", "measured", "", "load, or why"}, rows)
-	p.line("A ratio passes if its median clears the bar and, where the bar is above 1, no pair says the opposite. It counts only if the same " +
-		"thing against itself, in the same rounds, was 1.00 ± 0.05.")
+	p.table([]string{"measurement", "result", "notes"}, rows)
+	p.line("A ratio is reliable only if its control, which compares the client with itself in the same rounds, is 1.00 ± 0.05.")
 	p.line("")
-}
-
-func verdict(v stat.Verdict) string {
-	if v == stat.Fail {
-		return "**FAIL**"
-	}
-	return string(v)
 }
 
 func (r *Report) writeComparisons(p *page) {
 	if len(r.Comparisons) == 0 {
 		return
 	}
-	p.line("## Side by side")
+	p.line("## Comparisons")
 	p.line("")
-	p.line("Ratios are ours divided by theirs, pair by pair: more is better for the speed, less for processor time. %d pairs, ours first in every "+
-		"other; uploads go to a fresh collection of the same server each time, made alike, with its optimizers off, and end when all is applied "+
-		"and the same exact count is right.", r.Settings.Pairs)
+	p.line("Each ratio divides this client's figure by the baseline's, in %d pairs of alternating order. Higher is better for speed, and lower for CPU. "+
+		"Each upload goes to a new, identical collection on the same server with its optimizers off, and ends when all points are applied "+
+		"and the exact count matches.", r.Settings.Pairs)
 	var rows [][]string
 	for _, c := range r.Comparisons {
 		rows = append(rows, []string{
@@ -101,7 +93,7 @@ func (r *Report) writeComparisons(p *page) {
 			spread(c.OurRate, "%.0f"), spread(c.TheirRate, "%.0f"), c.allocations(), yes(c.Reliable),
 		})
 	}
-	p.table([]string{"", "ours", "theirs", "speed", "client CPU", "server CPU", "ours a second", "theirs a second", "client allocations", "control holds"}, rows)
+	p.table([]string{"", "this client", "baseline", "speed", "client CPU", "server CPU", "rate (1/s)", "baseline rate (1/s)", "client allocations", "reliable"}, rows)
 }
 
 func (c Comparison) allocations() string {
@@ -115,7 +107,7 @@ func yes(b bool) string {
 	if b {
 		return "yes"
 	}
-	return "**no**"
+	return "no"
 }
 
 func (r *ProfileReport) write(p *page) {
@@ -131,10 +123,10 @@ func (r *ProfileReport) write(p *page) {
 	if i := r.Ingest; i != nil {
 		p.table([]string{"ingest", "points a second", "seconds", "client CPU ms/1000", "server CPU ms/1000", "rounds"}, [][]string{
 			{
-				"upload, until the count is right", spread(i.Upload, "%.0f"), spread(i.UploadSeconds, "%.2f"), spread(i.ClientCPU, "%.1f"),
+				"upload, until the count matches", spread(i.Upload, "%.0f"), spread(i.UploadSeconds, "%.2f"), spread(i.ClientCPU, "%.1f"),
 				spread(i.ServerCPU, "%.1f"), fmt.Sprint(i.Upload.N),
 			},
-			{"index, until green twice", "", spread(i.IndexSeconds, "%.1f"), "", spread(i.ServerIndexCPU, "%.0f"), fmt.Sprint(i.IndexSeconds.N)},
+			{"index, until two polls are green", "", spread(i.IndexSeconds, "%.1f"), "", spread(i.ServerIndexCPU, "%.0f"), fmt.Sprint(i.IndexSeconds.N)},
 			{"total", spread(i.Total, "%.0f"), spread(i.TotalSeconds, "%.1f"), "", "", fmt.Sprint(i.TotalSeconds.N)},
 		})
 	}
@@ -146,25 +138,25 @@ func (r *ProfileReport) write(p *page) {
 				fmt.Sprintf("%.2f / %.2f", f.Client.P50, f.Client.P95), fmt.Sprint(f.Client.N),
 			})
 		}
-		p.table([]string{"ef", "recall@10", "server's own time p50 / p95 ms", "as the client sees it p50 / p95 ms", "n"}, rows)
+		p.table([]string{"ef", "recall@10", "server p50 / p95 ms", "client p50 / p95 ms", "n"}, rows)
 	}
 	r.writeLevels(p)
 	if b := r.Batch; b != nil {
-		p.line("%d searches in a call are %s times as many a second as one by one (%s against %s), with %d clients at ef %d.",
+		p.line("%d searches in one batch give %s times the throughput of single calls (%s against %s), with %d clients at ef %d.",
 			b.Size, spread(b.Gain, "%.2f"), spread(b.Level.QPS, "%.0f"), spread(b.Single.QPS, "%.0f"), b.Level.Clients, b.Level.EF)
 		p.line("")
 	}
 	r.writeDuring(p)
 	if i := r.Idle; i != nil {
 		p.line("%d connections were opened in %.1f s, and %d of them answered at the end; %s KiB of the server's memory each. "+
-			"Among them %d clients made %s searches a second with p50 / p95 / p99 of %s ms, without them %s with %s ms (recall@10 %.3f).",
+			"With them open, %d clients made %s searches a second with p50 / p95 / p99 of %s ms, without them %s with %s ms (recall@10 %.3f).",
 			i.Opened, i.OpenSeconds, i.Alive, orNone("%.0f", i.MemoryKiBEach), i.Among.Clients,
 			spread(i.Among.QPS, "%.0f"), percentilesOf(i.Among), spread(i.Alone.QPS, "%.0f"), percentilesOf(i.Alone), i.Among.Recall)
 		p.line("")
 	}
 	r.writeGuide(p)
 	if a := r.Restart; a != nil {
-		p.line("After a restart, which took %.1f s, the server used %.0f MiB of memory, and %.0f MiB after each query was asked once. "+
+		p.line("After a restart, which took %.1f s, the server used %.0f MiB of memory, and %.0f MiB after one pass over the queries. "+
 			"Without data, it uses %.0f MiB.", a.Seconds, a.StartedMiB, a.SearchedMiB, a.EmptyMiB)
 		p.line("")
 	}
@@ -179,16 +171,16 @@ func (r *ProfileReport) writeDuring(p *page) {
 			name, written, fmt.Sprint(l.Clients), spread(l.QPS, "%.0f"), percentilesOf(l), recall, fmt.Sprint(l.Latency.N), fmt.Sprint(l.Failed),
 		}
 	}
-	rows := [][]string{row("nothing is written", "0", fmt.Sprintf("%.4f", r.During.Quiet.Recall), r.During.Quiet)}
+	rows := [][]string{row("no writes", "0", fmt.Sprintf("%.4f", r.During.Quiet.Recall), r.During.Quiet)}
 	for _, busy := range r.During.Busy {
-		name := "as fast as Load does"
+		name := "unthrottled Load"
 		if busy.Wanted > 0 {
-			name = fmt.Sprintf("%.0f points a second are asked for", busy.Wanted)
+			name = fmt.Sprintf("%.0f points a second offered", busy.Wanted)
 		}
 		rows = append(rows, row(name, fmt.Sprintf("%.0f", busy.Written), spread(busy.RecallSpread, "%.4f"), busy.Level))
 	}
 	p.table([]string{
-		"search while the same points are written again", "written a second", "clients", "searches a second", "p50 / p95 / p99 ms", "recall@10", "n",
+		"search during overwrites", "written a second", "clients", "searches a second", "p50 / p95 / p99 ms", "recall@10", "n",
 		"failed",
 	}, rows)
 }
@@ -234,7 +226,7 @@ func (r *ProfileReport) writeGuide(p *page) {
 		}
 	}
 	if len(rows) > 0 {
-		p.table([]string{"open loop", "wanted a second", "done a second", "p50 / p95 / p99 ms", "p95 limit ms", "n", "failed", "holds"}, rows)
+		p.table([]string{"open loop", "offered a second", "completed a second", "p50 / p95 / p99 ms", "p95 limit ms", "n", "failed", "sustained"}, rows)
 	}
 }
 
@@ -246,7 +238,7 @@ func orNone(format string, value float64) string {
 	return fmt.Sprintf(format, value)
 }
 
-// percentilesOf has the least and the most p95 of the rounds, where there are several.
+// percentilesOf has the minimum and maximum p95 of the rounds, where there are several.
 func percentilesOf(l Level) string {
 	if l.P95.N < 2 {
 		return percentiles(l.Latency)
@@ -265,7 +257,7 @@ func (r *Report) writeConditions(p *page) {
 		{"machine", fmt.Sprintf("%s, %d processors, %s", m.System, m.Processors, orDash(m.Processor))},
 		{"load average", fmt.Sprintf("%.2f at the start, %.2f at the end", m.LoadAtStart, m.LoadAtEnd)},
 		{"server", orDash(v.Server) + map[bool]string{true: ", on the same machine"}[m.ServerIsLocal]},
-		{"server's memory at its highest", orNone("%.0f MiB", m.ServerPeakMiB)},
+		{"server's peak memory", orNone("%.0f MiB", m.ServerPeakMiB)},
 		{"commit", orDash(v.Commit)},
 		{"go, go-client, grpc", strings.Join([]string{orDash(v.Go), orDash(v.GoClient), orDash(v.GRPC)}, ", ")},
 		{"Python client, bfb", orDash(v.Python) + ", " + orDash(v.Bfb)},

@@ -32,11 +32,11 @@ type Busy struct {
 const (
 	// duringClients is how many search while two streams write.
 	duringClients = 2
-	// duringRate is the rate of inserts that the guide promises.
+	// duringRate is the target rate of inserts.
 	duringRate = 1000
 )
 
-// duringIngest searches while all documents are written again: at the guide's rate, and as fast as Load does. The
+// duringIngest searches while all documents are written again: at the target rate, and as fast as Load does. The
 // vectors stay what they were, so the true neighbours do too, and the recall is measured on what the searches
 // meanwhile have found. It leaves a collection behind whose segments are being rebuilt, and so comes last.
 func (s *session) duringIngest(ctx context.Context, c *words, profile Profile) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
-// Promise is a figure of the guide: a rate within a limit for the 95th percentile, and what was found instead.
+// Promise is a target: a rate within a limit for the 95th percentile, and what was found instead.
 type Promise struct {
 	Name    string  `json:"name"`
 	Rate    float64 `json:"rate"`
@@ -34,7 +34,7 @@ const (
 	guideName   = "guide"
 )
 
-// guide tries the rates of the guide in open loops, and looks for the highest rates that hold. Inserts go to a
+// guide tries the target rates in open loops, and looks for the highest rates that hold. Inserts go to a
 // collection of their own, which is indexed as it grows.
 func (s *session) guide(ctx context.Context, c *words, profile Profile) error {
 	part := s.report.profile(profile.Name)
