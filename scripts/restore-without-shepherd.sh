@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # restore-without-shepherd.sh FOLDER ID COLLECTION URL... restores one collection of a backup with standard tools: mc or
-# aws, age, zstd, tar, jq, sha256sum and curl. docs/operations/backup-format.md explains the steps.
+# aws, age, zstd, tar, jq, sha256sum and curl. docs/operations/restore.md explains the steps.
 #
 #   FOLDER   ALIAS/BUCKET/PREFIX for mc, or s3://BUCKET/PREFIX for aws
 #   URL...   the REST address of every peer

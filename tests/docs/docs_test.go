@@ -115,6 +115,17 @@ func TestFollow(t *testing.T) {
 	assert.Contains(t, follow(all, "charts/qdrant/README.md", "values.yaml"), "it is dead where the chart is shown alone")
 }
 
+func TestTheReadmeLinksTheMainTasks(t *testing.T) {
+	t.Parallel()
+	readme, err := read(root, "README.md")
+	require.NoError(t, err)
+	var linked []string
+	for _, l := range readme.links {
+		linked = append(linked, l.destination)
+	}
+	assert.Subset(t, linked, []string{"docs/install.md", "docs/operations/backup.md", "docs/operations/restore.md", "CONTRIBUTING.md"})
+}
+
 // TestEveryPageIsReached: from README.md, by links.
 func TestEveryPageIsReached(t *testing.T) {
 	t.Parallel()

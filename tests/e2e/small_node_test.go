@@ -17,7 +17,7 @@ import (
 )
 
 // TestSmallNode: Given a small cluster without keys or Prometheus; When the chart is installed from a registry with the development
-// values; Then one peer is up, with the guide's development tuning, and passes the chart's own test.
+// values; Then one peer is up, with the development tuning, and passes the chart's own test.
 func TestSmallNode(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
