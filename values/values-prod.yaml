@@ -2,6 +2,7 @@
 #   kubectl create secret generic qdrant-keys \
 #     --from-literal=api-key="$(openssl rand -hex 32)" --from-literal=read-only-api-key="$(openssl rand -hex 32)"
 #   helm install q charts/qdrant -f values/values-prod.yaml
+# Backups are off until you configure a bucket: see docs/operations/backup.md.
 # Requirements:
 # - the Prometheus operator (metrics.serviceMonitor, metrics.prometheusRule)
 # - metrics-server (autoscaling)

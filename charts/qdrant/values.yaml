@@ -105,16 +105,16 @@ cluster:
 # changed.
 # @former: vectorsOnDisk, payloadOnDisk
 collection:
-  # -- Copies of each shard. null: 2 with three pods or more, otherwise 1. With 1, the shards of a pod are unavailable
+  # -- Replicas of each shard. null: 2 with three pods or more, otherwise 1. With 1, the shards of a pod are unavailable
   # while it restarts.
   # @type: integer|null
   # @default: 2 when replicas >= 3, else 1
   # @min: 1
   replicationFactor: null
-  # -- Copies that must acknowledge a write before the client gets a success response. A higher number is safer, but
+  # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it
-  # reconnects. With 2 of 3 copies, no acknowledged write is lost.
+  # reconnects. With 2 of 3 replicas, no acknowledged write is lost.
   # @type: integer|null
   # @default: the server's 1
   # @min: 1
@@ -241,7 +241,7 @@ quotas:
 ##@ Shepherd
 
 # -- The chart's helper. It decides how a pod starts, and delays a stop until each shard of the pod has an Active
-# replica on another peer. It drains peers that leave, spreads shards over new peers, and re-creates lost replicas.
+# replica on another peer. It drains leaving peers, spreads shards over new peers, and re-creates lost replicas.
 # Without it this is a plain chart, and the notes that Helm prints list the protections that are off.
 shepherd:
   # -- Add shepherd to each pod (an init container and a sidecar) and run it as a Deployment with one pod.
@@ -279,7 +279,7 @@ shepherd:
     # -- Limits of each container.
     # @type: amounts
     limits: {memory: 128Mi}
-  # -- The Deployment that looks after the whole cluster.
+  # -- The Deployment that manages the whole cluster.
   tend:
     # -- Log level of tend. A change restarts no server.
     # @type: string|null
@@ -308,8 +308,8 @@ shepherd:
 # -- How shepherd delays the stop of a pod. Needs shepherd.
 rollout:
   # -- Maximum time that a restarting pod waits until each of its shards has an Active replica on another peer. After
-  # that the pod only waits for the stop permit, so that pods still stop one at a time, and logs what it gives up.
-  # A pod that is being scaled away can wait for its drain longer, until one minute before terminationGracePeriodSeconds
+  # that the pod only waits for the stop permit, so that pods still stop one at a time, and logs the unmet condition.
+  # In a scale-down, a pod can wait longer for its drain, until one minute before terminationGracePeriodSeconds
   # ends.
   # @type: anyDuration
   maxWait: 30m
@@ -344,18 +344,18 @@ rebalance:
   # @type: []string
   # @pattern: ^[^,]+$
   untouched: []
-  # -- Drop all copies of a shard beyond the replication factor of its collection. If false, shepherd drops only those
-  # that it made itself, so copies that somebody adds for reads stay. After you lower a replication factor, set this to
-  # true, or drop the copies yourself. Shards of a shard key keep all their copies either way.
+  # -- Drop all replicas of a shard beyond the replication factor of its collection. If false, shepherd drops only those
+  # that it made itself, so replicas that you add for reads stay. After you lower a replication factor, set this to
+  # true, or drop the replicas yourself. Shards of a shard key keep all their replicas either way.
   dropSurplus: false
   # -- Read the zones from the nodes when pods have no zone label (before Kubernetes 1.35). Creates a ClusterRole that
   # can read nodes.
   readNodeZones: false
 
-# -- Shepherd compares replicas after each transfer and recovery, and in a slow walk through all shards
+# -- Shepherd compares replicas after each transfer and recovery, and in a background scan of all shards
 # (docs/operations/compare.md). Needs shepherd.
 compare:
-  # -- Budget of the walk. A request reads about 2 MiB of one replica. 0 turns the walk off.
+  # -- Request rate of the scan. A request reads about 2 MiB of one replica. 0 disables the scan.
   # @min: 0
   # @max: 60000
   requestsPerMinute: 60
@@ -363,12 +363,13 @@ compare:
   # does all other differences.
   repairTransfers: true
 
-# -- A peer that is cut off from the others acknowledges writes that are lost later. The fence ends its server until
+# -- A peer that is cut off from the others acknowledges writes that are lost later. The fence stops its server until
 # the pod reaches its peers again (docs/operations/fence.md). Needs shepherd.
 fence:
   # -- Fence a server that is cut off.
   enabled: true
-  # -- Seconds without a majority until the fence. A server whose packets are dropped acknowledges alone after about 16.
+  # -- Seconds without a majority before the server is fenced. Keep it below the time after which an isolated server
+  # acknowledges writes alone (docs/performance.md).
   # @min: 3
   # @max: 60
   afterSeconds: 5
@@ -376,19 +377,19 @@ fence:
 # -- What shepherd does about a peer that lost its data. Needs shepherd.
 recovery:
   # -- Replace a peer whose volume is gone, if each of its shards is Active on another peer. Shepherd drops its replicas
-  # and removes the peer. The pod then joins as a new peer and receives copies again.
-  # If false, the pod waits and reports what to do. A shard whose only copy was on the lost volume always waits for a
-  # person (`shepherd accept-loss`).
+  # and removes the peer. The pod then joins as a new peer and receives replicas again.
+  # If false, the pod waits and reports what to do. A shard whose only replica was on the lost volume always waits for
+  # you to run `shepherd accept-loss`.
   replaceLostVolumes: false
   # -- Allow `shepherd replace POD`, which drains a peer, deletes the claims of its pod, and lets the pod join again on new
   # volumes (docs/operations/replace-node.md). Shepherd gets the permission to delete the claims of this StatefulSet.
   # Needs `guard.enabled`: an admission policy refuses each deletion that is not safe.
   deleteClaims: false
-  # -- Replace a peer without a person if its volume is local to a node that is lost. This happens only while all other peers
-  # work, only if each of its shards is Active on another peer, and at most twice a day. Needs `deleteClaims`. Shepherd gets
-  # the permissions to read all nodes and PersistentVolumes.
+  # -- Replace a peer automatically if its volume is local to a node that is lost. This happens only while all other
+  # peers work, only if each of its shards is Active on another peer, and at most twice a day. Needs `deleteClaims`.
+  # Shepherd gets the permissions to read all nodes and PersistentVolumes.
   replaceLostNodes: false
-  # -- How long a node must have been silent or deleted until it counts as lost. Choose more than a reboot takes.
+  # -- How long a node must have been unreachable or deleted before it counts as lost. Choose more than a reboot takes.
   # @type: duration
   lostNodeAfter: 30m
   # -- Days to keep the state of a removed peer on its volume after the pod has joined again, if there is enough space.
@@ -433,7 +434,7 @@ hnsw:
 
 # -- Background optimization of segments.
 optimizers:
-  # -- Size of the vectors in a segment, in KiB, from which on the segment gets an index. It applies to each segment,
+  # -- Size of the vectors in a segment, in KiB, above which the segment gets an index. It applies to each segment,
   # not to the whole collection. 0: never build an index.
   # @min: 0
   indexingThresholdKb: 10000
@@ -449,7 +450,7 @@ optimizers:
   # @type: integer|null
   # @min: 1
   maxSegmentSizeKb: null
-  # -- Share of deleted points from which on a segment is vacuumed.
+  # -- Share of deleted points above which a segment is vacuumed.
   # @min: 0
   # @max: 1
   deletedThreshold: 0.2
@@ -552,7 +553,7 @@ telemetry:
   # -- Send anonymous usage statistics.
   enabled: false
 
-# -- Audit log of API requests, as JSON lines on the data volume, or on a volume of its own with `persistence.audit`.
+# -- Audit log of API requests, as JSON lines on the data volume, or on a dedicated volume with `persistence.audit`.
 # Query it with `POST /audit/logs`.
 audit:
   # -- Write the audit log.
@@ -583,7 +584,7 @@ persistence:
     # -- Size. With shepherd, an upgrade that raises it grows the claims (docs/operations/grow.md).
     # @type: size
     size: 10Gi
-    # -- StorageClass. null: the default of the cluster. "": no class, for volumes that were created by hand.
+    # -- StorageClass. null: the default of the cluster. "": no class, for volumes that were created manually.
     # @type: nameOrEmpty|null
     storageClass: null
     # -- VolumeAttributesClass, for storage drivers that can change the performance of a volume (Kubernetes 1.34 or later).
@@ -649,12 +650,12 @@ persistence:
   # -- How an upgrade changes `size` and `storageClass` of the volumes above. Needs shepherd; without it, Kubernetes refuses
   # such an upgrade.
   growth:
-    # -- Before each upgrade and rollback, a hook job compares the claim templates of the StatefulSet with the values. If they
-    # differ, it checks that the claims can grow, and replaces the StatefulSet while its pods keep running. Shepherd then grows
-    # the claims.
+    # -- Before each upgrade and rollback, a hook Job compares the claim templates of the StatefulSet with the values.
+    # If they differ, it checks that the claims can grow, and replaces the StatefulSet while its pods keep running.
+    # Shepherd then grows the claims.
     enabled: true
-    # -- Accept what existing claims cannot do: a smaller size, another class, or a larger size in a class that cannot expand.
-    # Only new claims get it, such as those of `shepherd replace`.
+    # -- Allow changes that existing claims cannot follow: a smaller size, another class, or a larger size in a class
+    # that cannot expand. They apply only to new claims, such as those of `shepherd replace`.
     newClaimsOnly: false
     # -- How long a file system may take to grow after its device. After that, shepherd restarts the pod, one at a time.
     # @type: duration
@@ -671,7 +672,7 @@ persistence:
 
 # -- A StorageClass for the volumes. It is kept when the release is uninstalled, because the volumes still refer to it.
 storageClass:
-  # -- Create the StorageClass. It is cluster-scoped. If another release or a person has created a class of this name, the
+  # -- Create the StorageClass. It is cluster-scoped. If a class of this name already exists, the
   # chart leaves it as it is.
   create: false
   # -- Name of the StorageClass. A volume uses it only if its `storageClass` is set to this name.
@@ -700,12 +701,12 @@ storageClass:
 
 ##@ Backup
 
-# -- Backups to an object store with the API of S3. They need shepherd. The Jobs (backup, prune, verify, restore)
+# -- Backups to an S3-compatible object store. They need shepherd. The Jobs (backup, prune, verify, restore)
 # read AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from a Secret: each from its own, or all from `sharedSecret`.
 backup:
   # -- Create the CronJobs.
   enabled: false
-  # -- Start no Job by its schedule, for example until a restore has ended.
+  # -- Suspend the CronJobs, for example until a restore has ended.
   suspend: false
   # -- When a backup begins, in UTC. Fields are numbers, lists of them, `*` or `*/N`.
   # @type: schedule
@@ -714,17 +715,17 @@ backup:
   # @type: string|null
   # @pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]-([01][0-9]|2[0-3]):[0-5][0-9]$
   window: null
-  # -- Age up to which a failed backup is continued and not begun again. More than 3d counts as 3d.
+  # -- Age up to which a failed backup is resumed instead of restarted. More than 3d counts as 3d.
   # @type: duration
   resumeWithin: 6h
   # -- Recovery point objective: how old the newest backup may be. After that an alert fires, and nothing is pruned. It
-  # must hold the interval of the schedule and the time that a backup takes. A Job that takes longer is ended.
+  # must cover the interval of the schedule and the time that a backup takes. A Job that takes longer is terminated.
   # @type: duration
   rpo: 30h
   # -- Recovery time objective: an alert fires if a verification takes longer.
   # @type: duration
   rto: 1h
-  # -- Collections that are not backed up. `*` stands for any text.
+  # -- Collections that are not backed up. `*` matches any text.
   # @type: []string
   # @pattern: ^[^,"]+$
   exclude: []
@@ -739,10 +740,10 @@ backup:
   # -- Secret of the backup Job. Shepherd's Deployment uses its access key too, to list the backups.
   # @type: name
   existingSecret: qdrant-backup
-  # -- Annotations of the ServiceAccounts of both, for a cloud identity.
+  # -- Annotations of the ServiceAccounts of the backup Job and of tend, for a cloud identity.
   # @type: annotations
   serviceAccountAnnotations: {}
-  # -- Where the backups are.
+  # -- The object store.
   store:
     # -- Name of the bucket, which must exist.
     # @type: name|null
@@ -756,7 +757,7 @@ backup:
     # @type: string|null
     # @pattern: ^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?$
     endpoint: null
-    # -- Region of the bucket. null: the store is asked, Amazon first in AWS_REGION.
+    # -- Region of the bucket. null: detected from the store; for Amazon S3, the lookup starts in AWS_REGION.
     # @type: name|null
     region: null
     # -- Put the bucket into the path of requests, not into the host name. false: the endpoint decides.
@@ -765,7 +766,7 @@ backup:
     virtualHostedStyle: false
     # -- Without `endpoint`, use Amazon's hosts for IPv4 and IPv6. The private DNS of an interface endpoint may lack them.
     dualStack: true
-    # -- Private certificate authorities of the store, as PEM.
+    # -- Private CAs of the store, as PEM.
     # @type: string|null
     ca: null
     # -- Key with which the store encrypts new objects (SSE-KMS).
@@ -796,10 +797,11 @@ backup:
   # @min: 1
   # @max: 64
   parallel: 2
-  # -- Least size of the parts of an upload, 5Mi to 5Gi. It is raised until 10,000 parts hold a shard that fills its volume.
+  # -- Minimum size of the parts of an upload, 5Mi to 5Gi. It is raised until 10,000 parts hold a shard that fills its
+  # volume.
   # @type: size
   partSize: 16Mi
-  # -- Bytes a second that a backup reads, such as 50Mi. Optimizers of a shard wait while it is read. null: unlimited.
+  # -- Bytes per second that a backup reads, such as 50Mi. Optimizers of a shard wait while it is read. null: unlimited.
   # @type: size|null
   maxRate: null
   # -- Resources of shepherd's container in each Job.
@@ -810,18 +812,18 @@ backup:
     # -- Limits. `memory: auto` follows from `parallel` and the size of the parts, and is at least 512Mi.
     # @type: autoAmounts
     limits: {memory: auto}
-  # -- Which backups stay. One rule is enough. The newest backup and the newest verified one always stay.
+  # -- A backup stays if any rule keeps it. The newest backup and the newest verified one always stay.
   retention:
     # -- Keep all backups of this age or less.
     # @type: duration
     within: 30d
-    # -- Keep so many of the newest backups.
+    # -- Keep this many of the newest backups.
     # @min: 0
     last: 0
-    # -- Keep the last backup of so many days.
+    # -- Keep the last backup of each of this many days.
     # @min: 0
     daily: 0
-    # -- Keep the last backup of so many weeks.
+    # -- Keep the last backup of each of this many weeks.
     # @min: 0
     weekly: 0
     # -- Prune nothing while the newest backup has lost more than this percentage of the points of an earlier one.
@@ -832,40 +834,40 @@ backup:
   prune:
     # -- Create the CronJob. Without it, no backup is ever deleted.
     enabled: true
-    # -- When it runs, in UTC.
+    # -- Cron schedule, in UTC.
     # @type: schedule
     schedule: 0 12 * * *
-    # -- Its Secret.
+    # -- Secret of the Job.
     # @type: name
     existingSecret: qdrant-prune
-    # -- Annotations of its ServiceAccount.
+    # -- Annotations of the Job's ServiceAccount.
     # @type: annotations
     serviceAccountAnnotations: {}
   # -- The Job that restores the newest backup into a scratch server, and checks it.
   verify:
     # -- Create the CronJob.
     enabled: false
-    # -- Its namespace, which must exist. Without `sharedSecret` it is not that of the release, which must not be able to
-    # read old backups.
+    # -- Existing namespace for the Job. Without `sharedSecret`, it must differ from the release's, so that the release
+    # cannot read old backups.
     # @type: string|null
     # @pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
     namespace: null
-    # -- When it runs, in UTC.
+    # -- Cron schedule, in UTC.
     # @type: schedule
     schedule: 0 8 * * *
     # -- An alert fires if the newest verified backup is older.
     # @type: duration
     within: 3d
-    # -- Its Secret, in its namespace. The entry `identity` has a private key of age.
+    # -- Secret of the Job, in the Job's namespace. The entry `identity` has an age private key.
     # @type: name
     existingSecret: qdrant-verify
-    # -- Annotations of its ServiceAccount.
+    # -- Annotations of the Job's ServiceAccount.
     # @type: annotations
     serviceAccountAnnotations: {}
     # -- Size of the scratch volume: at least three times the largest shard.
     # @type: size
     size: 50Gi
-    # -- Its storage class, which should delete volumes. null: the default class.
+    # -- StorageClass of the scratch volume, which should delete volumes. null: the default class.
     # @type: name|null
     storageClass: null
     # -- Resources of the scratch server, which loads 1 GiB or one shard at a time.
@@ -876,12 +878,12 @@ backup:
       # -- Limits.
       # @type: amounts
       limits: {memory: 4Gi}
-  # -- The template for restores: a CronJob that never runs by itself.
+  # -- The template for restores: a suspended CronJob.
   restore:
-    # -- Its Secret, with the entry `identity` too. Create it for a restore, and delete it afterwards.
+    # -- Secret of the Job, with the entry `identity` too. Create it for a restore, and delete it afterwards.
     # @type: name
     existingSecret: qdrant-restore
-    # -- Annotations of its ServiceAccount.
+    # -- Annotations of the Job's ServiceAccount.
     # @type: annotations
     serviceAccountAnnotations: {}
 
@@ -890,7 +892,7 @@ backup:
 volumeSnapshots:
   # -- Create the CronJob. Its Job takes a set, and then deletes the sets that have expired.
   enabled: false
-  # -- Start no Job by the schedule.
+  # -- Suspend the CronJob.
   suspend: false
   # -- When a set is taken, in UTC. Fields are numbers, lists of them, `*` or `*/N`.
   # @type: schedule
@@ -900,15 +902,16 @@ volumeSnapshots:
   # @type: name|null
   className: null
   # -- How long a Job waits for a cluster at rest, in which all peers answer and no shard is transferred. It waits as long for
-  # the driver to cut the volumes.
+  # the driver to take the snapshots.
   # @type: duration
   patience: 30m
   # -- Time after which a set that is not ready to use is deleted, and its Job fails.
   # @type: duration|null
   # @default: nine tenths of the interval of `schedule`
   readyWithin: null
-  # -- Recovery point objective: how old the newest set may be. After that an alert fires, and nothing is pruned. It must hold
-  # the interval of the schedule and the time until a set is ready to use. A Job that takes longer is ended.
+  # -- Recovery point objective: how old the newest set may be. After that an alert fires, and nothing is pruned. It
+  # must cover the interval of the schedule and the time until a set is ready to use. A Job that takes longer is
+  # terminated.
   # @type: duration
   rpo: 30h
   # -- Which sets stay. A set stays if any rule keeps it, and the newest complete one always stays.
@@ -916,13 +919,13 @@ volumeSnapshots:
     # -- Keep all sets of this age or less.
     # @type: duration
     within: 30d
-    # -- Also keep so many of the newest sets.
+    # -- Also keep this many of the newest sets.
     # @min: 0
     last: 0
-    # -- Also keep the last set of so many days.
+    # -- Also keep the last set of each of this many days.
     # @min: 0
     daily: 0
-    # -- Also keep the last set of so many weeks.
+    # -- Also keep the last set of each of this many weeks.
     # @min: 0
     weekly: 0
     # -- Prune nothing if the newest set has lost more than this percentage of the points of an earlier one.
@@ -998,8 +1001,8 @@ loadBalancer:
   # @enum: Local, Cluster
   externalTrafficPolicy: Local
 
-# -- A proxy (nginx) between clients and the servers. It adds security headers, limits what one client can ask for, refuses
-# requests that concern the servers and not the data, and logs each request with its id. `loadBalancer`, `ingress` and
+# -- A proxy (nginx) between clients and the servers. It adds security headers, rate-limits each client, refuses
+# administrative requests, and logs each request with its id. `loadBalancer`, `ingress` and
 # `gateway` then lead to it. Clients in the cluster can use it too, as `<fullname>-proxy` with ports 6333 and 6334.
 proxy:
   # -- Create the proxy.
@@ -1027,16 +1030,16 @@ proxy:
     # -- Image pull policy.
     # @enum: Always, IfNotPresent, Never
     pullPolicy: IfNotPresent
-  # -- Processes of nginx in each pod.
+  # -- Worker processes of nginx in each pod.
   # @min: 1
   # @max: 64
   workers: 2
   # -- Refuse `networkPolicy.clients` at the servers, so that clients can only use the proxy.
   only: false
-  # -- Allow requests that concern the servers and not the data, such as `/metrics`, full snapshots and changes of the
+  # -- Allow administrative requests, such as `/metrics`, full snapshots and changes of the
   # cluster. What the dashboard reads is allowed in any case, if `server.dashboard` is true.
   administration: false
-  # -- Limits for each client. Each pod of the proxy counts by itself.
+  # -- Limits for each client. Each pod of the proxy counts separately.
   limits:
     # -- Requests per second from one address.
     # @min: 1
@@ -1044,7 +1047,7 @@ proxy:
     # -- Requests above the limit that are still served at once.
     # @min: 0
     burst: 4000
-    # -- Requests from one address that are under way at the same time.
+    # -- Concurrent requests from one address.
     # @min: 1
     connections: 200
     # -- Requests per second with the same API key. null: no limit.
@@ -1057,12 +1060,12 @@ proxy:
   # -- Networks of load balancers and proxies in front of this one. nginx takes the client's address from what they send.
   # @type: []cidr
   trustedNetworks: []
-  # -- What is in front of the proxy speaks the PROXY protocol. The ports then accept nothing else, also from clients in
+  # -- Expect the PROXY protocol from the load balancer. The ports then accept nothing else, also from clients in
   # the cluster.
   proxyProtocol: false
-  # -- TLS for clients. It is independent of `tls`, so the certificate can be one of a public authority.
+  # -- TLS for clients. It is independent of `tls`, so the certificate can come from a public CA.
   tls:
-    # -- Name of a Secret of type `kubernetes.io/tls`. nginx notices a renewed certificate by itself.
+    # -- Name of a Secret of type `kubernetes.io/tls`. nginx notices a renewed certificate automatically.
     # @type: name|null
     existingSecret: null
   # -- Resources of the container.
@@ -1168,7 +1171,7 @@ auth:
   # 32)"`
   # @type: name|null
   existingSecret: null
-  # -- Create the Secret `<fullname>-keys` with an API key and a read-only key in a hook job. The job never changes or
+  # -- Create the Secret `<fullname>-keys` with an API key and a read-only key in a hook Job. The job never changes or
   # deletes an existing Secret. Needs shepherd.image. To use your own keys, set existingSecret instead.
   generate: false
   # -- Entries of the Secret. Only the first one is required.
@@ -1183,7 +1186,7 @@ auth:
     # @type: entry
     altApiKey: alt-api-key
   # -- Any text or number. A change restarts the pods one by one, so that the servers read the Secret again. Shepherd
-  # notices a change of the Secret by itself.
+  # notices a change of the Secret automatically.
   # @type: string|integer
   revision: ""
   # -- Require the key between peers too (port 6335). Enable this only when every peer has the key and runs 1.18 or
@@ -1199,7 +1202,7 @@ tls:
   # @type: string|null
   # @default: none
   mode: null
-  # -- Where the certificate comes from. shepherd: from an authority of its own, which shepherd creates and renews.
+  # -- Where the certificate comes from. shepherd: from a CA of its own, which shepherd creates and renews.
   # certManager: from a Certificate that the chart creates for cert-manager. secret: from `existingSecret`. A change from
   # or to shepherd needs a stop of all pods.
   # @enum: shepherd, certManager, secret
@@ -1210,7 +1213,7 @@ tls:
   existingSecret: null
   # -- The Certificate for cert-manager.
   certManager:
-    # -- Name of the issuer. Its authority must be one of your own: a public one does not issue certificates for clients,
+    # -- Name of the issuer. Its CA must be private: a public CA does not issue client certificates,
     # which peers need.
     # @type: name|null
     issuerName: null
@@ -1223,10 +1226,10 @@ tls:
   # -- How long a certificate of shepherd or cert-manager is valid: 1h to 365d.
   # @type: duration
   lifetime: 90d
-  # -- How long before its end it is renewed. At least 5m.
+  # -- How long before its expiry the certificate is renewed. At least 5m.
   # @type: duration
   renewBefore: 30d
-  # -- Its names, in addition to those of the Services in the cluster.
+  # -- DNS names of the certificate, in addition to those of the Services in the cluster.
   # @type: []string
   extraNames: []
   # -- Entry with the certificate chain.
@@ -1235,7 +1238,7 @@ tls:
   # -- Entry with the private key.
   # @type: entry
   keyKey: tls.key
-  # -- Entry with the certificate authorities that peers trust.
+  # -- Entry with the CAs that peers trust.
   # @type: entry
   caKey: ca.crt
   # -- Use TLS with client certificates between peers too. This cannot change in an existing cluster, because the
@@ -1245,10 +1248,11 @@ tls:
   # at startup.
   # @min: 1
   reloadSec: 60
-  # -- What shepherd does when a certificate was renewed. auto: it replaces the pods one by one. manual: it only says so.
+  # -- What shepherd does when a certificate was renewed. auto: it replaces the pods one by one. manual: it only reports
+  # it.
   # @enum: auto, manual
   restart: auto
-  # -- Time that clients have to read a new authority of cert-manager or of your Secret before a server uses it. At least
+  # -- Time that clients have to read a new CA of cert-manager or of your Secret before a server uses it. At least
   # 2m, which the kubelet may need to update the files of a pod.
   # @type: duration
   clientDelay: 10m
@@ -1345,7 +1349,7 @@ resources:
   claims: []
 
 # -- A HorizontalPodAutoscaler. With shepherd, it scales the cluster up and down. Without shepherd, it only scales up,
-# because a peer that leaves takes its shards with it.
+# because a leaving peer takes its shards with it.
 # @former: scaleUp, scaleDown
 autoscaling:
   # -- Create the HorizontalPodAutoscaler. Upgrades then keep the current number of pods.
@@ -1362,8 +1366,8 @@ autoscaling:
   # @min: 1
   targetCPUUtilizationPercentage: 70
   # -- Target memory utilization of the server container, in percent of its request. null: ignore memory, or 80 if CPU is
-  # ignored. Files in use count as memory: any busy server uses all of its limit, and more pods do not change that.
-  # So a target makes the cluster grow to its maximum, unless the data fits into memory with room to spare.
+  # ignored. Active page cache counts as memory: any busy server uses all of its limit, and more pods do not change
+  # that. So a target makes the cluster grow to its maximum, unless the data fits into memory with room to spare.
   # @type: integer|null
   # @min: 1
   targetMemoryUtilizationPercentage: null
@@ -1450,7 +1454,7 @@ podDisruptionBudget:
   # @default: true
   enabled: null
   # -- Maximum number of unavailable pods. The chart refuses a value above 1 that exceeds a minority of the peers,
-  # (replicas - 1) / 2, or that could remove all copies of a shard. 0 blocks node drains.
+  # (replicas - 1) / 2, or that could remove all replicas of a shard. 0 blocks node drains.
   # @min: 0
   # @type: integer|null
   # @default: 1
@@ -1556,7 +1560,7 @@ metrics:
     scrapeTimeout: 10s
     # -- Export request metrics for each collection instead of for all collections together.
     perCollection: false
-    # -- `tlsConfig` of the ServiceMonitor, with the authority that signed the certificate of the metrics port. Empty
+    # -- `tlsConfig` of the ServiceMonitor, with the CA that signed the certificate of the metrics port. Empty
     # with TLS enabled: use tls.existingSecret.
     # @type: object
     tlsConfig: {}
