@@ -12,7 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
 // takeFlags are those of the command backup alone.
@@ -43,7 +43,7 @@ func backupCommand(b builder) *cobra.Command {
 		f.Var((*size)(&shared.store.PartSize), "part-size", "least size of the parts of an upload; a shard that needs more than 10,000 gets larger ones")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.operate(ctx, s.backupJob(backupstatus.Backup), func(ctx context.Context, progress *backup.Progress) (string, error) { return t.take(ctx, s, progress) })
+		return s.runner(s.backup.object, job.Backup, "shards").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) { return t.take(ctx, s, progress) })
 	}
 	return b.command("backup", "Copy one replica of each shard to an object store", commandline.Arguments(0, 0), define, run)
 }
@@ -58,12 +58,12 @@ func (t *takeFlags) take(ctx context.Context, s *settings, progress *backup.Prog
 	if t.Window, err = backup.ParseWindow(t.window); err != nil {
 		return "", commandline.UsageError{Err: err}
 	}
-	job, err := s.job(progress)
+	copier, err := s.job(progress)
 	if err != nil {
 		return "", err
 	}
 	t.TakeOver = s.backup.takeOver
-	sum, err := job.Take(ctx, t.TakeOptions)
+	sum, err := copier.Take(ctx, t.TakeOptions)
 	switch {
 	case errors.Is(err, backup.ErrEmpty):
 		return err.Error(), nil

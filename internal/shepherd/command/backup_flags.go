@@ -17,7 +17,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
@@ -37,7 +37,7 @@ type backupSettings struct {
 	takeOver []string
 	rpo      time.Duration
 	// monitor is nil except in tend.
-	monitor *backupstatus.Monitor
+	monitor *job.BackupMonitor
 }
 
 // size parses amounts of bytes as Kubernetes writes them.
@@ -92,7 +92,7 @@ func (s *settings) ownClusters(ctx context.Context) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		b.cluster = backupstatus.Read(reports, backupstatus.Backup).Cluster
+		b.cluster = job.Read(reports, job.Backup).Cluster
 	case len(b.takeOver) > 0:
 		return nil, commandline.Usage("--take-over needs --cluster outside a release")
 	default:
@@ -148,7 +148,7 @@ func (f *flags) copying() {
 
 // monitoring defines what tend needs to export the state of the backups.
 func (f *flags) monitoring() {
-	m := &backupstatus.Monitor{}
+	m := &job.BackupMonitor{}
 	f.settings.backup.monitor = m
 	f.store()
 	f.backupObject()

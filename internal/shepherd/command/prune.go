@@ -10,7 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/retention"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
 func pruneCommand(b builder) *cobra.Command {
@@ -24,7 +24,7 @@ func pruneCommand(b builder) *cobra.Command {
 		f.BoolVar(&f.settings.dryRun, "dry-run", false, "show what would be deleted")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.operate(ctx, s.backupJob(backupstatus.Prune), func(ctx context.Context, _ *backup.Progress) (string, error) {
+		return s.runner(s.backup.object, job.Prune, "shards").Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
 			c, err := s.catalog()
 			if err != nil {
 				return "", err

@@ -14,7 +14,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
 // restoreFlags are those of the command restore alone.
@@ -48,7 +48,7 @@ func restoreCommand(b builder) *cobra.Command {
 		if err := r.parse(s); err != nil {
 			return err
 		}
-		return s.operate(ctx, s.backupJob(backupstatus.Restore), func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return s.runner(s.backup.object, job.Restore, "shards").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
 			return r.restore(ctx, s, progress)
 		})
 	}
@@ -73,12 +73,12 @@ func (r *restoreFlags) parse(s *settings) (err error) {
 
 func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backup.Progress) (string, error) {
 	began := time.Now()
-	job, err := s.job(progress)
+	copier, err := s.job(progress)
 	if err != nil {
 		return "", err
 	}
 	if r.abort {
-		deleted, err := job.Cluster.Abort(ctx, r.Concerns)
+		deleted, err := copier.Cluster.Abort(ctx, r.Concerns)
 		return fmt.Sprintf("deleted %d unfinished collections %v", len(deleted), deleted), err
 	}
 	if r.Identities, err = s.identities(); err != nil {
@@ -87,14 +87,14 @@ func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backu
 	if r.Free, err = s.freeSpace(ctx); err != nil {
 		return "", err
 	}
-	plan, err := job.Plan(ctx, r.RestoreOptions)
+	plan, err := copier.Plan(ctx, r.RestoreOptions)
 	if err != nil {
 		return "", err
 	}
 	if err := s.printf("%s", planText(plan)); err != nil || s.dryRun {
 		return "this was a dry run: the restore can begin, and nothing was changed", cmp.Or(err, plan.Damage())
 	}
-	err = job.Restore(ctx, plan)
+	err = copier.Restore(ctx, plan)
 	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)) + withNotes(caveat(plan.Backup.Summary), plan.Notes), err
 }
 

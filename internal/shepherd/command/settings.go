@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
@@ -147,3 +148,10 @@ func (s *settings) kube() (*kube.Client, error) {
 
 // explicit preserves an explicit 0: the zero value of an option means its default.
 func explicit(d time.Duration) time.Duration { return max(d, time.Nanosecond) }
+
+func (s *settings) runner(object, name, unit string) job.Runner {
+	return job.Runner{
+		Name: name, Unit: unit, Object: object, Pod: s.pod, Release: s.names(), Connect: s.process.Connect,
+		DryRun: s.dryRun, MaxRate: s.backup.maxRate, Out: s.process.Out, Err: s.process.Err, Log: s.log,
+	}
+}

@@ -24,22 +24,22 @@ func verifyCommand(b builder) *cobra.Command {
 		f.StringVar(&id, "backup", "", "ID of the backup (default: the newest one of each cluster)")
 	}
 	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.operate(ctx, s.backupJob("verify"), func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return s.runner(s.backup.object, "verify", "shards").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
 			identities, err := s.identities()
 			if err != nil {
 				return "", err
 			}
-			job, err := s.job(progress)
+			copier, err := s.job(progress)
 			if err != nil {
 				return "", err
 			}
 			ids := []catalog.ID{catalog.ID(id)}
 			if id == "" {
-				ids, err = job.ToVerify(ctx, identities)
+				ids, err = copier.ToVerify(ctx, identities)
 			}
 			var results []string
 			for _, id := range ids {
-				verified, failure := job.Verify(ctx, id, identities)
+				verified, failure := copier.Verify(ctx, id, identities)
 				if err = errors.Join(err, failure); failure == nil {
 					results = append(results, fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", id, verified.Shards, verified.Verification.Seconds)+caveat(verified.Summary))
 				}

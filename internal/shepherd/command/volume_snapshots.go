@@ -16,7 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
@@ -28,7 +28,7 @@ type volumeSnapshotSettings struct {
 	// object names the Lease and the ConfigMap of the Job. It is empty if the release takes no volume snapshots.
 	object string
 	rpo    time.Duration
-	jobs   backupstatus.Jobs
+	jobs   job.Tracker
 }
 
 func (f *flags) volumeSnapshotObject() {
@@ -133,8 +133,7 @@ func takeSnapshotsCommand(b builder) *cobra.Command {
 			return commandline.UsageError{Err: err}
 		}
 		take.ReadyBy = time.Now().Add(cmp.Or(readyWithin, interval))
-		job := reporting{object: s.volumeSnapshots.object, name: volumesnapshot.OperationTake, unit: "volumes"}
-		err = s.operate(ctx, job, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		err = s.runner(s.volumeSnapshots.object, volumesnapshot.OperationTake, "volumes").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
 			return takeSnapshots(ctx, s, take, progress)
 		})
 		if err != nil {
@@ -212,8 +211,7 @@ func pruneSnapshotsCommand(b builder) *cobra.Command {
 }
 
 func pruneSnapshots(ctx context.Context, s *settings, o volumesnapshot.PruneOptions) error {
-	job := reporting{object: s.volumeSnapshots.object, name: volumesnapshot.OperationPrune, unit: "sets"}
-	return s.operate(ctx, job, func(ctx context.Context, _ *backup.Progress) (string, error) {
+	return s.runner(s.volumeSnapshots.object, volumesnapshot.OperationPrune, "sets").Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
 		client, err := s.snapshotClient()
 		if err != nil {
 			return "", err
@@ -259,11 +257,11 @@ func (s *settings) volumeSnapshotStatus(ctx context.Context, client *kube.Client
 	if err != nil {
 		return text + "; " + err.Error()
 	}
-	if taking := backupstatus.Read(reports, volumesnapshot.OperationTake); taking.Running {
+	if taking := job.Read(reports, volumesnapshot.OperationTake); taking.Running {
 		text += "; a set is being taken: " + taking.Progress("volumes")
 	}
 	for _, operation := range []string{volumesnapshot.OperationTake, volumesnapshot.OperationPrune} {
-		if failure := backupstatus.Read(reports, operation).Error; failure != "" {
+		if failure := job.Read(reports, operation).Error; failure != "" {
 			text += "; the last Job failed: " + strings.Map(visible, failure)
 		}
 	}

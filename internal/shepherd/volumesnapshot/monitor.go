@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
 // The operations of the Job. Each has the entry of its name in the Job's ConfigMap.
@@ -17,16 +17,16 @@ const (
 
 // Monitor exports the state of the sets until the context ends. It lists them itself, so a deleted CronJob is noticed too.
 // rpo is how old the newest set may be.
-func (c Client) Monitor(ctx context.Context, jobs *backupstatus.Jobs, rpo time.Duration, registerer prometheus.Registerer) error {
-	gauge := backupstatus.Gauges(registerer)
+func (c Client) Monitor(ctx context.Context, jobs *job.Tracker, rpo time.Duration, registerer prometheus.Registerer) error {
+	gauge := job.Gauges(registerer)
 	gauge("shepherd_volume_snapshot_objective_seconds", "How old the newest set of volume snapshots may be.").WithLabelValues().Set(rpo.Seconds())
 	usable := gauge("shepherd_volume_snapshot_sets", "Sets of volume snapshots that can be restored.")
 	newest := gauge("shepherd_volume_snapshot_newest_timestamp_seconds", "Start of the newest set that can be restored; 0 if there is none.")
-	return jobs.Follow(ctx, backupstatus.Following{
+	return jobs.Follow(ctx, job.Following{
 		Operations: []string{OperationTake, OperationPrune},
 		// The Job counts volumes only after the cut. Shards may move while the driver uploads.
 		Copying: func(data map[string]string) bool {
-			r := backupstatus.Read(data, OperationTake)
+			r := job.Read(data, OperationTake)
 			return r.Running && r.Shards == 0
 		},
 		Failed:   gauge("shepherd_volume_snapshot_failed", "1 if the last volumeSnapshot, volumeSnapshotPrune or list has failed.", "operation"),

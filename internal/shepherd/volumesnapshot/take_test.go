@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -166,8 +166,8 @@ func TestBalancingResumesAfterTheCut(t *testing.T) {
 	for volumes, paused := range map[int64]bool{0: true, 3: false} {
 		inBubble(t, fmt.Sprint(paused), func(t *testing.T, w *fixture) {
 			data := map[string]string{}
-			backupstatus.Report{At: time.Now(), Running: true, Shards: volumes}.Write(data, OperationTake)
-			jobs := &backupstatus.Jobs{Interval: time.Hour, Reports: func(context.Context) (map[string]string, error) { return data, nil }}
+			job.Report{At: time.Now(), Running: true, Shards: volumes}.Write(data, OperationTake)
+			jobs := &job.Tracker{Interval: time.Hour, Reports: func(context.Context) (map[string]string, error) { return data, nil }}
 			go func() { _ = w.Monitor(t.Context(), jobs, time.Hour, prometheus.NewRegistry()) }()
 			synctest.Wait()
 			assert.Equal(t, paused, jobs.Busy())

@@ -1,4 +1,4 @@
-package backupstatus
+package job
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Jobs follows the Jobs that report into one ConfigMap.
-type Jobs struct {
+// Tracker follows the Jobs that report into one ConfigMap.
+type Tracker struct {
 	Reports func(context.Context) (map[string]string, error)
 	// Interval is the time between two listings of what the Jobs have stored. The end of a Job causes one too.
 	Interval time.Duration
@@ -42,38 +42,38 @@ func Gauges(registerer prometheus.Registerer) func(name, help string, labels ...
 }
 
 // Busy reports the last result of Following.Copying.
-func (j *Jobs) Busy() bool { return j.busy.Load() }
+func (t *Tracker) Busy() bool { return t.busy.Load() }
 
 // Follow exports the reports and the listings until the context ends.
-func (j *Jobs) Follow(ctx context.Context, f Following) error {
+func (t *Tracker) Follow(ctx context.Context, f Following) error {
 	ended := make(chan struct{}, 1)
 	var following sync.WaitGroup
 	defer following.Wait()
-	following.Go(func() { j.followReports(ctx, f, ended) })
+	following.Go(func() { t.followReports(ctx, f, ended) })
 	for {
 		err := f.List(ctx)
 		f.Failed.WithLabelValues("list").Set(one(err != nil))
 		if err != nil && ctx.Err() == nil {
-			j.Log.Error(err.Error())
+			t.Log.Error(err.Error())
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ended:
-		case <-time.After(j.Interval):
+		case <-time.After(t.Interval):
 		}
 	}
 }
 
 // followReports exports the reports, and signals when a Job has ended.
-func (j *Jobs) followReports(ctx context.Context, f Following, ended chan<- struct{}) {
+func (t *Tracker) followReports(ctx context.Context, f Following, ended chan<- struct{}) {
 	var data map[string]string
 	ends := map[string]time.Time{}
 	for ctx.Err() == nil {
-		if now, err := j.Reports(ctx); err == nil { // tend's loop reports an API server that is away
+		if now, err := t.Reports(ctx); err == nil { // tend's loop reports an API server that is away
 			data = now
 		}
-		j.busy.Store(f.Copying(data))
+		t.busy.Store(f.Copying(data))
 		for _, operation := range f.Operations {
 			r := Read(data, operation)
 			f.Failed.WithLabelValues(operation).Set(one(r.Error != ""))

@@ -1,6 +1,6 @@
-// Package backupstatus makes backups and volume snapshots visible in Kubernetes. Their Jobs end, so each leaves its report in
+// Package job has what backups, restores and volume snapshots share: a lock, progress, and a report that outlives the Job in
 // a ConfigMap. tend reads these reports, lists what the Jobs have stored, and exports both as metrics.
-package backupstatus
+package job
 
 import (
 	"cmp"
@@ -18,9 +18,9 @@ const (
 	Prune   = "prune"
 )
 
-// ReportEvery is how often a Job that runs writes its report. One that has been silent for silentFor was killed.
+// reportEvery is how often a Job that runs writes its report. One that has been silent for silentFor was killed.
 const (
-	ReportEvery = 10 * time.Second
+	reportEvery = 10 * time.Second
 	silentFor   = 2 * time.Minute
 )
 
@@ -37,8 +37,8 @@ type Report struct {
 	Cluster string `json:"cluster,omitempty"`
 }
 
-// Of returns the report of a run that goes on.
-func Of(p *backup.Progress) Report {
+// reportOf returns the report of a run that goes on.
+func reportOf(p *backup.Progress) Report {
 	return Report{At: time.Now(), Running: true, Shards: p.Shards.Load(), Done: p.Done.Load(), Bytes: p.Bytes.Load(), Cluster: *cmp.Or(p.Cluster.Load(), new(""))}
 }
 

@@ -1,4 +1,4 @@
-package backupstatus
+package job
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 )
 
-// Monitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
-type Monitor struct {
-	Jobs
+// BackupMonitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
+type BackupMonitor struct {
+	Tracker
 	List func(context.Context) (catalog.Backups, error)
 	// Objectives are what the alerts compare with. A zero one is not exported, so its alert never fires.
 	RPO, RTO, VerifyWithin time.Duration
@@ -38,7 +38,7 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 }
 
 // Run monitors until the context ends.
-func (m *Monitor) Run(ctx context.Context, registerer prometheus.Registerer) error {
+func (m *BackupMonitor) Run(ctx context.Context, registerer prometheus.Registerer) error {
 	gauges := newMetrics(registerer)
 	for name, objective := range map[string]time.Duration{"rpo": m.RPO, "rto": m.RTO, "verify": m.VerifyWithin} {
 		if objective > 0 {
