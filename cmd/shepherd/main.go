@@ -11,6 +11,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
@@ -26,7 +27,7 @@ func main() {
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return command.Run(ctx, version, args, command.Process{
-		Env: env, In: stdin, Out: stdout, Err: stderr, Connect: kube.Connect, ConnectSnapshots: kube.ConnectSnapshots, Dial: command.Dial,
+		Env: env, In: stdin, Out: stdout, Err: stderr, Connect: kube.Connect, ConnectSnapshots: kube.ConnectSnapshots, Dial: connect.Dial,
 		Logging: klog.SetSlogLogger, // client-go logs with klog
 	})
 }

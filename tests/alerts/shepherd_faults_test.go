@@ -32,7 +32,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -357,7 +357,7 @@ func rottenBackup(t *testing.T, r *release) {
 		"SHEPHERD_IDENTITY_FILE": identity.File, "SHEPHERD_LIST_BACKUPS_EVERY": "1s", "SHEPHERD_RTO": "1h", "SHEPHERD_VERIFY_WITHIN": "1h",
 	})
 	run := func(want int, name string) {
-		code, _, said := m.RunWith(t.Context(), command.Dial, name)
+		code, _, said := m.RunWith(t.Context(), connect.Dial, name)
 		require.Equal(t, want, code, said)
 	}
 	run(0, "backup")

@@ -22,6 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
@@ -122,7 +123,7 @@ func (f folder) run(ctx context.Context, args ...string) (code int, output strin
 	env := objectstore.Keys(strings.TrimSuffix(args[0], "s"))
 	maps.Copy(env, f.env)
 	var out, log bytes.Buffer
-	code = command.Run(ctx, "1.2.3", args, command.Process{Env: func(name string) string { return env[name] }, Out: &out, Err: &log, Dial: command.Dial})
+	code = command.Run(ctx, "1.2.3", args, command.Process{Env: func(name string) string { return env[name] }, Out: &out, Err: &log, Dial: connect.Dial})
 	return code, out.String() + log.String()
 }
 

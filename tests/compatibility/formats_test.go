@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
@@ -66,7 +67,7 @@ func TestAStoredBackup(t *testing.T) {
 	store.MC(t, "cp", "--recursive", formats+"/backup-v1/objects/v1", "store/"+objectstore.Bucket+"/")
 	var said strings.Builder
 	args := []string{"restore", "--endpoint=" + store.URL, "--bucket=" + objectstore.Bucket, "--url=" + url, "--replication-factor=1"}
-	process := command.Process{Env: func(name string) string { return objectstore.Keys(objectstore.Root)[name] }, Out: io.Discard, Err: &said, Dial: command.Dial}
+	process := command.Process{Env: func(name string) string { return objectstore.Keys(objectstore.Root)[name] }, Out: io.Discard, Err: &said, Dial: connect.Dial}
 	require.Zero(t, command.Run(t.Context(), "test", args, process), &said)
 
 	type point struct{ ID, Payload, Vector any }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
@@ -148,7 +149,7 @@ func (p ports) dialer(own int) func(context.Context, string, string) (net.Conn, 
 				return nil, fmt.Errorf("pod %s does not exist", pod)
 			}
 		}
-		return command.Dial(ctx, network, loopback(p.rest(ordinal)+port-DefaultPort))
+		return connect.Dial(ctx, network, loopback(p.rest(ordinal)+port-DefaultPort))
 	}
 }
 

@@ -86,7 +86,7 @@ func Up(ctx context.Context, settings Settings, out io.Writer) error {
 
 // fill installs the chart, waits for the pods, writes and searches vectors, and prints the closing screen.
 func fill(ctx context.Context, settings Settings, w world, screen *screen) error {
-	api, err := connect(settings.kubeconfig())
+	api, err := kubeClient(settings.kubeconfig())
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func access(kubeconfig string) (*rest.Config, error) {
 	return config, nil
 }
 
-func connect(kubeconfig string) (kubernetes.Interface, error) {
+func kubeClient(kubeconfig string) (kubernetes.Interface, error) {
 	config, err := access(kubeconfig)
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func runAudit(ctx context.Context, s *settings, _ []string) error {
 	}
 	for _, member := range seen.picture.Members {
 		if member.Answers {
-			records, err := seen.peers.client(member.Pod).AuditLog(ctx, query)
+			records, err := seen.peers.Client(member.Pod).AuditLog(ctx, query)
 			if err != nil {
 				return fmt.Errorf("%w (audit.enabled turns the audit log on)", err)
 			}

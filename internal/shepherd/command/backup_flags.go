@@ -240,22 +240,22 @@ func (s *settings) servers() (backup.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	peers.http.Timeout = 0 // a shard may take hours
+	peers.HTTP.Timeout = 0 // a shard may take hours
 	switch {
 	case len(b.urls) > 0:
 		for _, address := range b.urls {
-			c.Seeds = append(c.Seeds, clusterapi.NewWithHTTP(address, "", peers.http))
+			c.Seeds = append(c.Seeds, clusterapi.NewWithHTTP(address, "", peers.HTTP))
 		}
 	case s.statefulSet == "" || s.domain == "":
 		return c, commandline.Usage("name the servers with --url, or with --statefulset and --domain")
 	default:
 		for ordinal := range seeds {
-			c.Seeds = append(c.Seeds, peers.client(s.names().Pod(ordinal)))
+			c.Seeds = append(c.Seeds, peers.Client(s.names().Pod(ordinal)))
 		}
 		c.Reach = func(peer clusterapi.Peer) *clusterapi.Client {
 			_, host, _ := strings.Cut(peer.URI, "://")
 			pod, _, _ := strings.Cut(host, ".")
-			return peers.client(pod)
+			return peers.Client(pod)
 		}
 	}
 	return c, nil

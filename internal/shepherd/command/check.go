@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -124,7 +125,7 @@ func checkUpgrade(ctx context.Context, s *settings) error {
 
 // judgeCluster looks until the cluster passes or the time is over: a leader election or a transfer may be in
 // progress.
-func (s *settings) judgeCluster(ctx context.Context, peers *peers) []finding {
+func (s *settings) judgeCluster(ctx context.Context, peers *connect.Cluster) []finding {
 	deadline := time.Now().Add(s.timeout)
 	for {
 		findings := judge(s.replicas, s.names().Pod, s.observe(ctx, peers))
@@ -144,21 +145,18 @@ func (s *settings) judgeCluster(ctx context.Context, peers *peers) []finding {
 }
 
 // observe asks the required peers, and then further peers that they list.
-func (s *settings) observe(ctx context.Context, peers *peers) topology.Picture {
+func (s *settings) observe(ctx context.Context, peers *connect.Cluster) topology.Picture {
 	names := s.names()
-	var targets []topology.Target
-	for ordinal := range s.replicas {
-		targets = append(targets, topology.Target{Pod: names.Pod(ordinal), Ordinal: ordinal, Reader: peers.client(names.Pod(ordinal))})
-	}
-	picture, _ := topology.Observe(ctx, targets, askTimeout)
+	targets := peers.Targets(s.replicas, names.Pod)
+	picture, _ := topology.Observe(ctx, targets, connect.ObserveTimeout)
 	asked := len(targets)
 	for _, m := range picture.Members {
 		if ordinal := names.Ordinal(m.Pod); ordinal >= s.replicas && m.Pod == names.Pod(ordinal) {
-			targets = append(targets, topology.Target{Pod: m.Pod, Ordinal: ordinal, Reader: peers.client(m.Pod)})
+			targets = append(targets, topology.Target{Pod: m.Pod, Ordinal: ordinal, Reader: peers.Client(m.Pod)})
 		}
 	}
 	if len(targets) > asked {
-		picture, _ = topology.Observe(ctx, targets, askTimeout)
+		picture, _ = topology.Observe(ctx, targets, connect.ObserveTimeout)
 	}
 	return picture
 }

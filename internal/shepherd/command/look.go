@@ -5,21 +5,18 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// askTimeout bounds one round of requests to all servers.
-const askTimeout = 5 * time.Second
-
 // look holds what tend would see now.
 type look struct {
 	names    kube.Names
 	client   *kube.Client
-	peers    *peers
+	peers    *connect.Cluster
 	facts    tend.Facts
 	picture  topology.Picture
 	settings tend.Settings
@@ -41,8 +38,8 @@ func (s *settings) look(ctx context.Context) (look, error) {
 	if l.facts, err = tend.Gather(ctx, l.client, l.client, s.replicasLimit); err != nil {
 		return l, err
 	}
-	targets := tend.Targets(l.facts, l.names.Pod, func(pod string) tend.Peer { return l.peers.client(pod) })
-	picture, _ := topology.Observe(ctx, targets, askTimeout)
+	targets := tend.Targets(l.facts, l.names.Pod, func(pod string) tend.Peer { return l.peers.Client(pod) })
+	picture, _ := topology.Observe(ctx, targets, connect.ObserveTimeout)
 	l.picture = l.facts.WithoutLostVoters(picture)
 	return l, nil
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -19,14 +21,14 @@ const probeTimeout = 30 * time.Second
 
 // probe creates, searches and deletes a temporary collection. If there is a key, it checks that requests without it
 // are refused.
-func probe(ctx context.Context, peers *peers, host string) []finding {
+func probe(ctx context.Context, peers *connect.Cluster, host string) []finding {
 	findings := []finding{searches(ctx, peers, host)}
-	if peers.keys.Keyless() {
+	if peers.Keys.Keyless() {
 		return findings
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	_, err := peers.at(host, peers.open).Collections(ctx)
+	_, err := clusterapi.NewWithHTTP(peers.URL(host), "", peers.Anonymous).Collections(ctx)
 	switch {
 	case err == nil:
 		return append(findings, finding{false, host + " answers requests without the API key"})
@@ -37,7 +39,7 @@ func probe(ctx context.Context, peers *peers, host string) []finding {
 	}
 }
 
-func searches(ctx context.Context, peers *peers, host string) (found finding) {
+func searches(ctx context.Context, peers *connect.Cluster, host string) (found finding) {
 	r := rest{peers: peers, host: host}
 	path := "/collections/shepherd-check-" + strings.ToLower(rand.Text())
 	failed := func(act string, err error) finding {
@@ -85,7 +87,7 @@ func searches(ctx context.Context, peers *peers, host string) (found finding) {
 
 // rest sends requests that the client of the cluster API does not have.
 type rest struct {
-	peers *peers
+	peers *connect.Cluster
 	host  string
 }
 
@@ -96,12 +98,12 @@ func (r rest) call(ctx context.Context, method, path string, body any) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, method, r.peers.url(r.host)+path, bytes.NewReader(encoded))
+	request, err := http.NewRequestWithContext(ctx, method, r.peers.URL(r.host)+path, bytes.NewReader(encoded))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	response, err := r.peers.http.Do(request)
+	response, err := r.peers.HTTP.Do(request)
 	if err != nil {
 		return nil, err
 	}

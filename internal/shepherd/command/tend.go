@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
@@ -117,7 +118,7 @@ func (s *settings) reconcileLeases(ctx context.Context, client *kube.Client) err
 }
 
 // tend runs as the leader until its context ends, which happens when the Lease is lost.
-func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *peers, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
+func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *connect.Cluster, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
 	cache, err := client.Watch(ctx)
 	if err != nil {
 		return err
@@ -126,7 +127,7 @@ func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.R
 		Kubernetes: cache,
 		Store:      client,
 		Events:     events,
-		Peer:       func(pod string) tend.Peer { return peers.client(pod) },
+		Peer:       func(pod string) tend.Peer { return peers.Client(pod) },
 		Pod:        client.Names().Pod,
 		Ordinals:   s.replicasLimit,
 		Settings:   planning,

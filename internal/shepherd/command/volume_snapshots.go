@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -16,11 +13,11 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
 // volumeSnapshotSettings are those that the Job, tend and status share.
@@ -155,15 +152,10 @@ func takeSnapshots(ctx context.Context, s *settings, o volumesnapshot.TakeOption
 	}
 	o.Log = s.log
 	o.Look = func(ctx context.Context, pods int) topology.Picture {
-		targets := make([]topology.Target, pods)
-		for ordinal := range targets {
-			pod := client.Names.Pod(ordinal)
-			targets[ordinal] = topology.Target{Pod: pod, Ordinal: ordinal, Reader: peers.client(pod)}
-		}
-		picture, _ := topology.Observe(ctx, targets, askTimeout)
+		picture, _ := topology.Observe(ctx, peers.Targets(pods, client.Names.Pod), connect.ObserveTimeout)
 		return picture
 	}
-	o.Sync = peers.sync
+	o.Sync = peers.SyncVolume
 	o.Progress = func(done, all int) {
 		progress.Shards.Store(int64(all))
 		progress.Done.Store(int64(done))
@@ -173,24 +165,6 @@ func takeSnapshots(ctx context.Context, s *settings, o volumesnapshot.TakeOption
 		return "", err
 	}
 	return fmt.Sprintf("set %s is complete: %d volumes with about %d points, cut within %s", set.ID, len(set.Peers), set.Points, set.Ended.Sub(set.Started).Round(time.Second)), nil
-}
-
-// sync has the sidecar of a pod write the changes of its data volume to the device.
-func (p *peers) sync(ctx context.Context, pod string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(pod+"."+p.domain, watchPort)+watch.SyncPath, nil)
-	if err != nil {
-		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
-	}
-	response, err := p.open.Do(request)
-	if err != nil {
-		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode != http.StatusOK {
-		why, _ := io.ReadAll(io.LimitReader(response.Body, 1024))
-		return fmt.Errorf("syncing the volume of %s: its sidecar answers %s: %s", pod, response.Status, strings.TrimSpace(string(why)))
-	}
-	return nil
 }
 
 func pruneSnapshotsCommand(b builder) *cobra.Command {

@@ -49,7 +49,7 @@ func runWatch(ctx context.Context, s *settings, _ []string) error {
 		Names:         s.names(),
 		Pod:           s.pod,
 		PodUID:        s.podUID,
-		Client:        peers.client,
+		Client:        peers.Client,
 		Kubernetes:    client,
 		Permit:        client.Permit(),
 		Shared:        s.shared,

@@ -1,4 +1,4 @@
-package command
+package connect
 
 import (
 	"context"
@@ -18,9 +18,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 )
 
-// secure is a server with TLS that answers GET / with its version, and the file of its authority.
+// secure is a server with TLS that answers GET / with its version, and the file of its CA.
 func secure(t *testing.T) (address, caFile string) {
 	t.Helper()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -50,37 +51,37 @@ func leading(to string) (dialer, func() []string) {
 }
 
 // The certificate of httptest is for example.com and its subdomains.
-func TestPeersAreTrustedByTheirAuthority(t *testing.T) {
+func TestPeersAreTrustedByTheirCA(t *testing.T) {
 	t.Parallel()
 	address, caFile := secure(t)
 	dial, asked := leading(address)
-	s := &settings{scheme: "https", domain: "example.com", caFile: caFile, process: Process{Dial: dial}}
+	config := Config{Scheme: "https", Domain: "example.com", Keys: apikeys.Fixed(""), CAFile: caFile, Dial: dial}
 
-	peers, err := s.peers("")
+	cluster, err := New(config)
 	require.NoError(t, err)
-	version, err := peers.client("q-1").Version(t.Context())
+	version, err := cluster.Client("q-1").Version(t.Context())
 
 	require.NoError(t, err)
 	assert.Equal(t, "1.18.3", version)
 	assert.Equal(t, []string{"q-1.example.com:6333"}, asked())
 
-	s.caFile = ""
-	peers, err = s.peers("")
+	config.CAFile = ""
+	cluster, err = New(config)
 	require.NoError(t, err)
-	_, err = peers.client("q-1").Version(t.Context())
+	_, err = cluster.Client("q-1").Version(t.Context())
 	require.ErrorContains(t, err, "certificate signed by unknown authority")
 
-	s.caFile, s.domain = caFile, "example.org"
-	peers, err = s.peers("")
+	config.CAFile, config.Domain = caFile, "example.org"
+	cluster, err = New(config)
 	require.NoError(t, err)
-	_, err = peers.client("q-1").Version(t.Context())
+	_, err = cluster.Client("q-1").Version(t.Context())
 	require.ErrorContains(t, err, "certificate is valid for")
 }
 
-func TestARenewedAuthorityIsRead(t *testing.T) {
+func TestARenewedCAIsRead(t *testing.T) {
 	t.Parallel()
 	address, caFile := secure(t)
-	authority, err := os.ReadFile(caFile)
+	ca, err := os.ReadFile(caFile)
 	require.NoError(t, err)
 	dial, _ := leading(address)
 	require.NoError(t, os.WriteFile(caFile, certificatetest.NewAuthority(t).PEM, 0o600))
@@ -97,16 +98,16 @@ func TestARenewedAuthorityIsRead(t *testing.T) {
 	}
 	require.ErrorContains(t, get(), "unknown authority")
 
-	require.NoError(t, os.WriteFile(caFile, authority, 0o600))
+	require.NoError(t, os.WriteFile(caFile, ca, 0o600))
 	require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(time.Second)))
 	transport.mu.Lock()
 	transport.checked = time.Now().Add(-time.Minute)
 	transport.mu.Unlock()
 	require.NoError(t, get())
 
-	// An authority that is taken out on purpose is not trusted any longer.
+	// A CA that is taken out on purpose is not trusted any longer.
 	next := certificatetest.NewAuthority(t).PEM
-	for i, content := range [][]byte{append(slices.Clone(next), authority...), next} {
+	for i, content := range [][]byte{append(slices.Clone(next), ca...), next} {
 		require.NoError(t, os.WriteFile(caFile, content, 0o600))
 		require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(time.Duration(4+i)*time.Second)))
 		transport.mu.Lock()
@@ -118,7 +119,7 @@ func TestARenewedAuthorityIsRead(t *testing.T) {
 			require.ErrorContains(t, get(), "unknown authority")
 		}
 	}
-	require.NoError(t, os.WriteFile(caFile, authority, 0o600))
+	require.NoError(t, os.WriteFile(caFile, ca, 0o600))
 	require.NoError(t, os.Chtimes(caFile, time.Now(), time.Now().Add(6*time.Second)))
 	transport.mu.Lock()
 	transport.checked = time.Now().Add(-time.Minute)
@@ -136,37 +137,29 @@ func TestTheOwnServerIsReachedThroughLoopback(t *testing.T) {
 	t.Parallel()
 	address, caFile := secure(t)
 	dial, asked := leading(address)
-	s := &settings{scheme: "https", domain: "example.com", caFile: caFile, process: Process{Dial: dial}}
-	peers, err := s.peers("q-0")
+	config := Config{Scheme: "https", Domain: "example.com", Keys: apikeys.Fixed(""), CAFile: caFile, Dial: dial}
+	config.OwnPod = "q-0"
+	cluster, err := New(config)
 	require.NoError(t, err)
 	for _, pod := range []string{"q-0", "q-1"} {
-		_, err := peers.client(pod).Version(t.Context())
+		_, err := cluster.Client(pod).Version(t.Context())
 		require.NoError(t, err, "the name stays in the handshake")
 	}
 	assert.Equal(t, []string{"localhost:6333", "q-1.example.com:6333"}, asked())
 }
 
-func TestAuthoritiesThatCannotBeRead(t *testing.T) {
+func TestCAsThatCannotBeRead(t *testing.T) {
 	t.Parallel()
-	s := &settings{scheme: "https", domain: "example.com", caFile: filepath.Join(t.TempDir(), "none.crt")}
-	_, err := s.peers("")
+	config := Config{Scheme: "https", Domain: "example.com", Keys: apikeys.Fixed(""), CAFile: filepath.Join(t.TempDir(), "none.crt")}
+	_, err := New(config)
 	require.ErrorContains(t, err, "reading the certificate authorities: ")
 
-	require.NoError(t, os.WriteFile(s.caFile, []byte("no certificate"), 0o600))
-	_, err = s.peers("")
+	require.NoError(t, os.WriteFile(config.CAFile, []byte("no certificate"), 0o600))
+	_, err = New(config)
 	require.ErrorContains(t, err, "contains no certificate")
 }
 
-func TestURI(t *testing.T) {
+func TestPeerURI(t *testing.T) {
 	t.Parallel()
-	assert.Equal(t, "https://q-2.q-headless.search.svc:6335", uri("https", "q-headless.search.svc")("q-2"))
-}
-
-func TestDurationsInSeconds(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]time.Duration{"90": 90 * time.Second, "90s": 90 * time.Second, "1h30m": 90 * time.Minute, "0": 0} {
-		var d duration
-		require.NoError(t, d.Set(text))
-		assert.Equal(t, want, time.Duration(d), text)
-	}
+	assert.Equal(t, "https://q-2.q-headless.search.svc:6335", Config{Domain: "q-headless.search.svc"}.PeerURI("https")("q-2"))
 }
