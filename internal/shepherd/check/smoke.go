@@ -1,4 +1,4 @@
-package command
+package check
 
 import (
 	"bytes"
@@ -16,19 +16,19 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// probeTimeout bounds each request of the probe. Creating a collection waits until every peer has it.
-const probeTimeout = 30 * time.Second
+// requestTimeout bounds each request of the smoke test. Creating a collection waits until every peer has it.
+const requestTimeout = 30 * time.Second
 
-// probe creates, searches and deletes a temporary collection. If there is a key, it checks that requests without it
+// smokeTest creates, searches and deletes a temporary collection. If there is a key, it checks that requests without it
 // are refused.
-func probe(ctx context.Context, peers *connect.Cluster, host string) []finding {
-	findings := []finding{searches(ctx, peers, host)}
-	if peers.Keys.Keyless() {
+func smokeTest(ctx context.Context, cluster *connect.Cluster, host string) []finding {
+	findings := []finding{writeAndSearch(ctx, cluster, host)}
+	if cluster.Keys.Keyless() {
 		return findings
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	_, err := clusterapi.NewWithHTTP(peers.URL(host), "", peers.Anonymous).Collections(ctx)
+	_, err := clusterapi.NewWithHTTP(cluster.URL(host), "", cluster.Anonymous).Collections(ctx)
 	switch {
 	case err == nil:
 		return append(findings, finding{false, host + " answers requests without the API key"})
@@ -39,8 +39,8 @@ func probe(ctx context.Context, peers *connect.Cluster, host string) []finding {
 	}
 }
 
-func searches(ctx context.Context, peers *connect.Cluster, host string) (found finding) {
-	r := rest{peers: peers, host: host}
+func writeAndSearch(ctx context.Context, cluster *connect.Cluster, host string) (found finding) {
+	r := rest{cluster: cluster, host: host}
 	path := "/collections/shepherd-check-" + strings.ToLower(rand.Text())
 	failed := func(act string, err error) finding {
 		return finding{false, fmt.Sprintf("%s at %s: %v", act, host, err)}
@@ -87,23 +87,23 @@ func searches(ctx context.Context, peers *connect.Cluster, host string) (found f
 
 // rest sends requests that the client of the cluster API does not have.
 type rest struct {
-	peers *connect.Cluster
-	host  string
+	cluster *connect.Cluster
+	host    string
 }
 
 func (r rest) call(ctx context.Context, method, path string, body any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	encoded, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, method, r.peers.URL(r.host)+path, bytes.NewReader(encoded))
+	request, err := http.NewRequestWithContext(ctx, method, r.cluster.URL(r.host)+path, bytes.NewReader(encoded))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	response, err := r.peers.HTTP.Do(request)
+	response, err := r.cluster.HTTP.Do(request)
 	if err != nil {
 		return nil, err
 	}
