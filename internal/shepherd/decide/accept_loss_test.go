@@ -1,4 +1,4 @@
-package command
+package decide
 
 import (
 	"testing"
@@ -19,12 +19,12 @@ func TestAShardWithoutReplicasCannotBeGivenUp(t *testing.T) {
 		}},
 		Collections: []topology.Collection{{Name: "c", ReplicationFactor: 1, Shards: []topology.Shard{{Agreed: true}}}},
 	}
-	_, err := makeLoss(p, plan.ShardName{Collection: "c"})
+	_, err := AssessLoss(p, plan.ShardName{Collection: "c"})
 	require.ErrorContains(t, err, "looking at shard c/0: no peer has a replica of it")
 }
 
 // TestWhatIsSaidOfEachCopy: a copy whose peer does not report it may be good, and the files of one that could not be
-// loaded are still there. A person must not read "0 points" of either.
+// loaded are still there. Nobody may read "0 points" of either.
 func TestWhatIsSaidOfEachCopy(t *testing.T) {
 	t.Parallel()
 	member := topology.Member{KnownBy: 1, Answers: true, Working: true, Raft: clusterapi.Raft{Leader: 1, Term: 1, IsVoter: true}}
@@ -44,9 +44,9 @@ func TestWhatIsSaidOfEachCopy(t *testing.T) {
 			Members:     []topology.Member{member},
 			Collections: []topology.Collection{{Name: "c", ReplicationFactor: 1, Shards: []topology.Shard{{Agreed: true, Replicas: []topology.Replica{test.replica}}}}},
 		}
-		l, err := makeLoss(p, plan.ShardName{Collection: "c"})
+		l, err := AssessLoss(p, plan.ShardName{Collection: "c"})
 		require.NoError(t, err)
-		assert.Equal(t, "c/0: its copies are on peer 1 (q-0), "+test.says, l.text)
+		assert.Equal(t, "c/0: its copies are on peer 1 (q-0), "+test.says, l.Text)
 		assert.Equal(t, test.overwrite, l.unloaded)
 	}
 }
@@ -55,8 +55,8 @@ func TestLossesAreAddedOnce(t *testing.T) {
 	t.Parallel()
 	a, b := plan.ShardName{Collection: "c"}, plan.ShardName{Collection: "c", Shard: 1}
 	data := map[string]string{}
-	accept(data, []shardLoss{{name: a}, {name: b, unloaded: true}})
+	AcceptLosses(data, []ShardLoss{{name: a}, {name: b, unloaded: true}})
 	assert.Equal(t, map[string]string{"acceptLoss": "c/0\nc/1\n", "acceptOverwrite": "c/1\n"}, data)
-	accept(data, []shardLoss{{name: a, unloaded: true}})
+	AcceptLosses(data, []ShardLoss{{name: a, unloaded: true}})
 	assert.Equal(t, map[string]string{"acceptLoss": "c/0\nc/1\n", "acceptOverwrite": "c/1\nc/0\n"}, data)
 }
