@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"strings"
@@ -14,21 +13,17 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
-func acceptLossCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.looking()
-		f.BoolVar(&f.settings.yes, "yes", false, "do not ask for confirmation")
-	}
-	some := func(cmd *cobra.Command, args []string) error {
-		if err := cobra.MinimumNArgs(1)(cmd, args); err != nil {
-			return commandline.Usage("name the shards: COLLECTION/SHARD…")
-		}
-		return nil
-	}
-	return b.command("accept-loss COLLECTION/SHARD…", "Give up shards that have no good replica, so that recovery can continue", some, define, runAcceptLoss)
+type acceptLossOptions struct {
+	observeFlags
+	yes bool
 }
 
-func runAcceptLoss(ctx context.Context, s *settings, args []string) error {
+func (o *acceptLossOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+}
+
+func (o *acceptLossOptions) run(ctx context.Context, s *session, args []string) error {
 	var shards []plan.ShardName
 	for _, arg := range args {
 		shard, ok := tend.ParseShard(arg)
@@ -37,13 +32,13 @@ func runAcceptLoss(ctx context.Context, s *settings, args []string) error {
 		}
 		shards = append(shards, shard)
 	}
-	seen, err := s.look(ctx)
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
 	var losses []decide.ShardLoss
 	for _, name := range shards {
-		loss, err := decide.AssessLoss(seen.picture, name)
+		loss, err := decide.AssessLoss(seen.state, name)
 		if err != nil {
 			return err
 		}
@@ -54,27 +49,29 @@ func runAcceptLoss(ctx context.Context, s *settings, args []string) error {
 	for _, loss := range losses {
 		fmt.Fprintln(out, " ", loss.Text)
 	}
-	if !s.replaceLostVolumes && seen.facts.Replacement == nil && s.lostNodeAfter == 0 {
+	if !o.settings.ReplaceLostVolumes && seen.snapshot.Replacement == nil && o.settings.LostNodeAfter == 0 {
 		fmt.Fprintln(out, "shepherd replaces peers that lost their volume only with recovery.replaceLostVolumes, which is off; until you turn it on, nothing will change.")
 	}
-	if !s.yes {
+	if !o.yes {
 		fmt.Fprint(out, "Type yes to continue: ")
 	}
-	if _, err := fmt.Fprint(s.process.Out, out.String()); err != nil {
+	if _, err := fmt.Fprint(s.Out, out.String()); err != nil {
 		return fmt.Errorf("asking: %w", err)
 	}
-	if !s.yes && !confirmed(s) {
-		_, _ = fmt.Fprintln(s.process.Out, "\nNot accepted; nothing was changed.")
+	if !o.yes && s.answer() != "yes" {
+		_, _ = fmt.Fprintln(s.Out, "\nNot accepted; nothing was changed.")
 		return commandline.ErrReported
 	}
 	if err := seen.client.UpdateState(ctx, func(data map[string]string) { decide.AcceptLosses(data, losses) }); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(s.process.Out, "Accepted. `shepherd status` shows the progress of the recovery.")
+	_, err = fmt.Fprintln(s.Out, "Accepted. `shepherd status` shows the progress of the recovery.")
 	return err
 }
 
-func confirmed(s *settings) bool {
-	answer, _ := bufio.NewReader(s.process.In).ReadString('\n') // the end of the input counts as no
-	return strings.TrimSpace(answer) == "yes"
+func someShards(_ *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return commandline.Usage("name the shards: COLLECTION/SHARD…")
+	}
+	return nil
 }

@@ -8,69 +8,52 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode"
-
-	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-func auditCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		s := f.settings
-		f.looking()
-		f.output()
-		f.StringVar(&s.audit.request, "request", "", "id of a request (x-request-id), which clients, the proxy and shepherd give theirs")
-		f.StringVar(&s.audit.collection, "collection", "", "name of a collection")
-		f.duration(&s.audit.since, "since", 24*time.Hour, "how far to look back")
-		f.IntVar(&s.audit.limit, "limit", 100, "number of entries, at most 10000")
-	}
-	return b.command("audit", "Show who did what, from the audit logs of all peers", commandline.Arguments(0, 0), define, runAudit)
-}
-
-// auditSettings select entries of the audit log.
-type auditSettings struct {
+type auditOptions struct {
+	observeFlags
+	outputFlags
 	request, collection string
 	since               time.Duration
 	limit               int
 }
 
-func runAudit(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
+func (o *auditOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	o.outputFlags.addFlags(f)
+	f.StringVar(&o.request, "request", "", "id of a request (x-request-id), which clients, the proxy and shepherd give theirs")
+	f.StringVar(&o.collection, "collection", "", "name of a collection")
+	f.duration(&o.since, "since", 24*time.Hour, "how far to look back")
+	f.IntVar(&o.limit, "limit", 100, "number of entries, at most 10000")
+}
+
+func (o *auditOptions) run(ctx context.Context, s *session, _ []string) error {
+	if o.limit < 1 || o.limit > 10_000 {
+		return commandline.Usage("--limit: %d is not from 1 to 10000", o.limit)
 	}
-	if s.audit.limit < 1 || s.audit.limit > 10_000 {
-		return commandline.Usage("--limit: %d is not from 1 to 10000", s.audit.limit)
-	}
-	query := clusterapi.AuditQuery{From: time.Now().Add(-s.audit.since), Limit: s.audit.limit, Filters: map[string]string{}}
-	for name, value := range map[string]string{"tracing_id": s.audit.request, "collection": s.audit.collection} {
+	query := clusterapi.AuditQuery{From: time.Now().Add(-o.since), Limit: o.limit, Filters: map[string]string{}}
+	for name, value := range map[string]string{"tracing_id": o.request, "collection": o.collection} {
 		if value != "" {
 			query.Filters[name] = value
 		}
 	}
-	seen, err := s.look(ctx)
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	for _, member := range seen.picture.Members {
+	for _, member := range seen.state.Members {
 		if member.Answers {
 			records, err := seen.peers.Client(member.Pod).AuditLog(ctx, query)
 			if err != nil {
 				return fmt.Errorf("%w (audit.enabled turns the audit log on)", err)
 			}
-			return s.show(auditRecords(records))
+			return o.show(s, auditRecords(records))
 		}
 	}
 	return errors.New("reading the audit log: no server answers")
-}
-
-// visible replaces what a terminal would obey: much of a record was sent by clients, also by those that were refused.
-func visible(r rune) rune {
-	if unicode.IsPrint(r) {
-		return r
-	}
-	return '?'
 }
 
 type auditRecords []clusterapi.Record

@@ -8,32 +8,28 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/spf13/cobra"
 	humanduration "k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 )
 
-func backupsCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.store()
-		f.output()
-	}
-	return b.command("backups", "List the complete backups, and whether they were verified", commandline.Arguments(0, 0), define, runBackups)
+type backupsOptions struct {
+	storeFlags
+	outputFlags
 }
 
-func runBackups(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	list, err := s.listBackups(ctx)
+func (o *backupsOptions) addFlags(f *flags) {
+	o.storeFlags.addFlags(f)
+	o.outputFlags.addFlags(f)
+}
+
+func (o *backupsOptions) run(ctx context.Context, s *session, _ []string) error {
+	list, err := o.listBackups(ctx, s)
 	if err != nil {
 		return err
 	}
-	return s.show(append(backupList{}, list...))
+	return o.show(s, append(backupList{}, list...))
 }
 
 type backupList catalog.Backups
@@ -84,23 +80,3 @@ func withNotes(result string, notes []string) string {
 }
 
 func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }
-
-// lastVerified returns the line about backups for the check before an upgrade, which cannot be undone without one.
-func (s *settings) lastVerified(ctx context.Context) statusscreen.Finding {
-	f := statusscreen.Finding{Result: statusscreen.Cost, Check: "backup", Text: "this release takes no backups (backup.enabled)"}
-	if s.backup.store.Bucket == "" {
-		return f
-	}
-	list, err := s.listOwnBackups(ctx)
-	switch b, found := list.Newest(catalog.Backup.WholeAndVerified); {
-	case err != nil:
-		f.Text = err.Error()
-	case !found:
-		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
-	case time.Since(b.Started) > s.backup.rpo:
-		f.Text = fmt.Sprintf("the last verified backup is %s, %s old, which exceeds backup.rpo: take and verify a new one", b.ID, age(b.Started))
-	default:
-		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.Started))
-	}
-	return f
-}

@@ -9,40 +9,35 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/trust"
 )
 
-func certificatesCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.kubernetes()
-		f.must(&f.settings.statefulSet, "statefulset", "name of the StatefulSet")
-		f.trustConfigMap()
-		f.output()
-	}
-	cmd := b.command("certificates", "Show which certificates the servers use, and until when", commandline.Arguments(0, 0), define, runCertificates)
-	cmd.AddCommand(rotateCertificatesCommand(b))
-	return cmd
+type certificatesOptions struct {
+	releaseFlags
+	outputFlags
+	trustConfigMap string
 }
 
-func runCertificates(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	client, err := s.kube()
+func (o *certificatesOptions) addFlags(f *flags) {
+	o.releaseFlags.addFlags(f)
+	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
+	f.trustConfigMap(&o.trustConfigMap)
+	o.outputFlags.addFlags(f)
+}
+
+func (o *certificatesOptions) run(ctx context.Context, s *session, _ []string) error {
+	client, err := o.kube(s)
 	if err != nil {
 		return err
 	}
-	claims, err := client.Claims(ctx, s.replicasLimit)
+	claims, err := client.Claims(ctx, o.replicasLimit)
 	if err != nil {
 		return err
 	}
 	list := podCertificates{Pods: []podCertificate{}}
-	if s.tls.trustConfigMap != "" {
-		data, err := client.ConfigMap(ctx, s.tls.trustConfigMap)
+	if o.trustConfigMap != "" {
+		data, err := client.ConfigMap(ctx, o.trustConfigMap)
 		if err != nil {
 			return err
 		}
@@ -53,7 +48,7 @@ func runCertificates(ctx context.Context, s *settings, _ []string) error {
 			list.Pods = append(list.Pods, podCertificate{Name: client.Names().Pod(claim.Ordinal), Report: claim.Certificates})
 		}
 	}
-	return s.show(list)
+	return o.show(s, list)
 }
 
 type podCertificate struct {

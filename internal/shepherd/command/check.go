@@ -2,48 +2,50 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/check"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
-func checkCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		s := f.settings
-		f.cluster()
-		f.optionalKubernetes()
-		f.planning()
-		f.store()
-		f.backupObject()
-		f.takeOver()
-		f.duration(&f.settings.backup.rpo, "rpo", defaultRPO, "with --upgrade: how old the newest verified backup may be")
-		f.StringVar(&s.lease, "lease", "", "Lease of the stop permit (default: the StatefulSet's name with -stop)")
-		f.StringVar(&s.upgrade, "upgrade", "", "tag of an image: check whether an upgrade to it can begin now, and nothing else")
-		f.IntVar(&s.replicas, "replicas", -1, "minimum number of peers")
-		f.StringVar(&s.service, "service", "", "host name of the Service for clients, to check it too")
-		f.BoolVar(&s.clustered, "cluster", true, "the servers run as a cluster")
-		f.duration(&s.timeout, "timeout", time.Minute, "how long to wait for the cluster to pass")
-	}
-	return b.command("check", "Check that the peers form one working cluster and require the API key", commandline.Arguments(0, 0), define, runCheck)
+type checkOptions struct {
+	observeFlags
+	backupFlags
+	expect  check.Options
+	upgrade string
+	rpo     time.Duration
 }
 
-func runCheck(ctx context.Context, s *settings, _ []string) error {
-	if s.upgrade != "" {
-		return checkUpgrade(ctx, s)
+func (o *checkOptions) addFlags(f *flags) {
+	o.namespaceOptional = true
+	o.observeFlags.addFlags(f)
+	o.backupFlags.addFlags(f)
+	o.addTakeOver(f)
+	f.duration(&o.rpo, "rpo", defaultRPO, "with --upgrade: how old the newest verified backup may be")
+	o.addLease(f)
+	f.StringVar(&o.upgrade, "upgrade", "", "tag of an image: check whether an upgrade to it can begin now, and nothing else")
+	f.IntVar(&o.expect.Replicas, "replicas", -1, "minimum number of peers")
+	f.StringVar(&o.expect.Service, "service", "", "host name of the Service for clients, to check it too")
+	f.BoolVar(&o.expect.Clustered, "cluster", true, "the servers run as a cluster")
+	f.duration(&o.expect.Timeout, "timeout", time.Minute, "how long to wait for the cluster to pass")
+}
+
+func (o *checkOptions) run(ctx context.Context, s *session, _ []string) error {
+	if o.upgrade != "" {
+		return o.checkUpgrade(ctx, s)
 	}
-	if s.replicas < 0 {
+	if o.expect.Replicas < 0 {
 		return commandline.Usage("set the minimum number of peers with %s or --replicas N", variable("replicas"))
 	}
-	peers, err := s.peers("")
+	peers, err := o.connect(s)
 	if err != nil {
 		return err
 	}
-	passed, err := check.Run(ctx, peers, check.Options{Names: s.names(), Replicas: s.replicas, Clustered: s.clustered, Service: s.service, Timeout: s.timeout}, s.process.Out)
+	o.expect.Names = o.names()
+	passed, err := check.Run(ctx, peers, o.expect, s.Out)
 	if err != nil || passed {
 		return err
 	}
@@ -51,13 +53,13 @@ func runCheck(ctx context.Context, s *settings, _ []string) error {
 }
 
 // checkUpgrade waits until an upgrade can begin or the time is over.
-func checkUpgrade(ctx context.Context, s *settings) error {
-	if s.namespace == "" {
+func (o *checkOptions) checkUpgrade(ctx context.Context, s *session) error {
+	if o.namespace == "" {
 		return commandline.Usage("with --upgrade, set %s or --namespace", variable("namespace"))
 	}
 	var upgrade statusscreen.Upgrade
-	err := check.Until(ctx, s.timeout, func() (bool, error) {
-		seen, err := s.look(ctx)
+	err := check.Until(ctx, o.expect.Timeout, func() (bool, error) {
+		seen, err := o.observe(ctx, s)
 		if err != nil {
 			return false, err
 		}
@@ -65,15 +67,35 @@ func checkUpgrade(ctx context.Context, s *settings) error {
 		if err != nil {
 			return false, err
 		}
-		upgrade = statusscreen.MakeUpgrade(s.upgrade, permit, seen.facts, seen.picture, tend.Next(seen.facts, seen.picture, seen.settings))
+		upgrade = statusscreen.MakeUpgrade(o.upgrade, permit, seen.snapshot, seen.state, seen.decision())
 		return upgrade.Ready() || upgrade.Refused(), nil
 	})
 	if err != nil {
 		return err
 	}
-	upgrade.Findings = append(upgrade.Findings, s.lastVerified(ctx))
+	upgrade.Findings = append(upgrade.Findings, o.lastVerified(ctx, s))
 	if err := s.printf("%s", upgrade.Text()); err != nil || upgrade.Ready() {
 		return err
 	}
 	return commandline.ErrReported
+}
+
+// lastVerified returns the line about backups for the check before an upgrade, which cannot be undone without one.
+func (o *checkOptions) lastVerified(ctx context.Context, s *session) statusscreen.Finding {
+	f := statusscreen.Finding{Result: statusscreen.Cost, Check: "backup", Text: "this release takes no backups (backup.enabled)"}
+	if o.store.Bucket == "" {
+		return f
+	}
+	list, err := o.listOwnBackups(ctx, s, o.releaseFlags)
+	switch b, found := list.Newest(catalog.Backup.WholeAndVerified); {
+	case err != nil:
+		f.Text = err.Error()
+	case !found:
+		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
+	case time.Since(b.Started) > o.rpo:
+		f.Text = fmt.Sprintf("the last verified backup is %s, %s old, which exceeds backup.rpo: take and verify a new one", b.ID, age(b.Started))
+	default:
+		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.Started))
+	}
+	return f
 }

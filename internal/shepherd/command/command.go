@@ -1,5 +1,5 @@
 // Package command has shepherd's sub-commands: it reads flags and environment variables, and connects the packages
-// that do the work. Cobra only selects the sub-command.
+// that do the work. Each sub-command is an options struct, composed of groups of flags, and one line in Root.
 package command
 
 import (
@@ -10,13 +10,14 @@ import (
 	"log/slog"
 	"net"
 	"runtime/debug"
-	"strings"
 
 	snapshotclient "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/typed/volumesnapshot/v1"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
@@ -54,43 +55,86 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 // Root returns the command with all its sub-commands.
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("shepherd", "Starts, updates, scales and repairs a Qdrant cluster without losing a shard", version)
-	for _, add := range []func(builder) *cobra.Command{
-		startCommand, watchCommand, tendCommand, proxyMetricsCommand, statusCommand, planCommand, checkCommand, compareCommand, repairCommand, scaleCommand, replaceCommand, acceptLossCommand, recoverMajorityCommand, auditCommand,
-		backupCommand, backupsCommand, restoreCommand, verifyCommand, pruneCommand, volumeSnapshotsCommand, certificatesCommand, claimTemplatesCommand, generateKeyCommand, generateCertificateCommand,
-	} {
-		root.AddCommand(add(builder{process, version}))
+	group := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, cmd := range commands {
+			cmd.GroupID = title
+			root.AddCommand(cmd)
+		}
 	}
+	cmd := process.command
+	none, optional, one := commandline.Arguments(0, 0), commandline.Arguments(0, 1), commandline.Arguments(1, 1)
+	group("Inspection Commands",
+		cmd("status", "Show peers, volumes, shards, transfers, and the next changes", none, &statusOptions{}),
+		cmd("plan", "Show what another number of pods would move, or why it cannot work", none, &planOptions{}),
+		cmd("check", "Check that the peers form one working cluster and require the API key", none, &checkOptions{}),
+		cmd("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", optional, &compareOptions{}),
+		cmd("audit", "Show who did what, from the audit logs of all peers", none, &auditOptions{}))
+	group("Cluster Management Commands",
+		cmd("scale PODS", "Change the number of pods; pods that leave are drained first, while they run", optional, &scaleOptions{}),
+		cmd("replace POD", "Replace the peer of a pod and its volumes; it is drained first, while it runs", optional, &replaceOptions{}),
+		cmd("certificates", "Show which certificates the servers use, and until when", none, &certificatesOptions{},
+			cmd("rotate", "Replace the certificate of the servers, and the authority if wanted", none, &rotateCertificatesOptions{})))
+	group("Recovery Commands",
+		cmd("repair COLLECTION/SHARD", "Save the points on which replicas differ, and overwrite the others with the right replica", one, &repairOptions{}),
+		cmd("accept-loss COLLECTION/SHARD…", "Give up shards that have no good replica, so that recovery can continue", someShards, &acceptLossOptions{}),
+		cmd("recover-majority POD", "Go on with the peer of one pod when a majority of the peers is lost for good", one, &recoverMajorityOptions{}))
+	group("Backup Commands",
+		cmd("backup", "Copy one replica of each shard to an object store", none, &backupOptions{take: backup.TakeOptions{Version: version}}),
+		cmd("backups", "List the complete backups, and whether they were verified", none, &backupsOptions{}),
+		cmd("restore", "Create collections from a backup", none, &restoreOptions{}),
+		cmd("verify", "Restore a backup into a scratch server, check it, and record the result", none, &verifyOptions{}),
+		cmd("prune", "Delete the backups that have expired", none, &pruneOptions{}),
+		cmd("volume-snapshots", "List the sets of volume snapshots", none, &volumeSnapshotsOptions{},
+			cmd("take", "Take a set of volume snapshots of all peers, and then prune", none, &takeSnapshotsOptions{}),
+			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
+			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (with your own kubeconfig)", optional, &restoreSnapshotsOptions{}),
+			cmd("reclaim", "Free the volumes that a restore in place has kept, once all pods are ready (with your own kubeconfig)", none, &reclaimVolumesOptions{})))
+	group("Commands Run by the Chart",
+		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
+		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
+		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
+		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
+		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
+		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
+		cmd("generate-certificate", "Create the Secrets with a certificate authority and the certificate of the servers, unless they exist", none, &generateCertificateOptions{}))
 	return root
 }
 
-// builder creates sub-commands whose flags can also be set by environment variables.
-type builder struct {
-	process Process
-	version string
+// options hold the flags of one sub-command, and run it.
+type options interface {
+	addFlags(f *flags)
+	run(ctx context.Context, s *session, args []string) error
 }
 
-// command returns a sub-command: define defines its flags, run receives their values.
-func (b builder) command(use, short string, args cobra.PositionalArgs, define func(*flags), run func(context.Context, *settings, []string) error) *cobra.Command {
-	set := &settings{apiKey: strings.TrimSpace(b.process.Env("SHEPHERD_API_KEY")), process: b.process}
+// session is the process while it runs a sub-command.
+type session struct {
+	Process
+	log *slog.Logger
+}
+
+func (p Process) command(use, short string, args cobra.PositionalArgs, o options, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: args}
-	f := &flags{Set: commandline.Of(cmd.Flags()), settings: set}
-	f.StringVar(&set.logLevel, "log-level", "info", "debug, info, warn or error")
-	f.StringVar(&set.logFormat, "log-format", "json", "json or text")
-	define(f)
-	f.fromEnvironment()
+	cmd.AddCommand(children...)
+	f := &flags{Set: commandline.Of(cmd.Flags())}
+	level := f.String("log-level", "info", "debug, info, warn or error")
+	format := f.String("log-format", "json", "json or text")
+	o.addFlags(f)
+	f.VisitAll(func(flag *pflag.Flag) { f.From(variable(flag.Name), flag.Name) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := f.Read(b.process.Env); err != nil {
+		if err := f.Read(p.Env); err != nil {
 			return err
 		}
-		if err := set.setLog(cmd.Name()); err != nil {
+		s := &session{Process: p}
+		if err := cmp.Or(s.setLog(cmd.Name(), *level, *format), f.validate()); err != nil {
 			return err
 		}
-		if set.memory > 0 {
-			debug.SetMemoryLimit(set.memory / 10 * 9)
+		if f.memory > 0 {
+			debug.SetMemoryLimit(f.memory / 10 * 9)
 		}
-		err := run(clusterapi.WithRequestID(cmd.Context(), "shepherd-"+cmd.Name()), set, args)
-		if exit, is := errors.AsType[exitError](err); is && b.process.exit != nil {
-			*b.process.exit = exit.code
+		err := o.run(clusterapi.WithRequestID(cmd.Context(), "shepherd-"+cmd.Name()), s, args)
+		if exit, is := errors.AsType[exitError](err); is && p.exit != nil {
+			*p.exit = exit.code
 		}
 		return err
 	}
@@ -112,30 +156,30 @@ var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "proxy
 // jobs take long, so they log their progress too.
 var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true, "take": true}
 
-func (s *settings) setLog(command string) error {
+func (s *session) setLog(command, logLevel, logFormat string) error {
 	var level slog.Level
-	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
-		return commandline.Usage("--log-level (SHEPHERD_LOG_LEVEL): %q is not one of debug, info, warn, error", s.logLevel)
+	if err := level.UnmarshalText([]byte(logLevel)); err != nil {
+		return commandline.Usage("--log-level (SHEPHERD_LOG_LEVEL): %q is not one of debug, info, warn, error", logLevel)
 	}
-	to := s.process.Err
+	to := s.Err
 	if daemons[command] {
-		to = s.process.Out
+		to = s.Out
 	} else if level < slog.LevelWarn && !jobs[command] {
 		level = slog.LevelWarn // people want the result, not the progress
 	}
 	options := &slog.HandlerOptions{Level: level}
 	var handler slog.Handler
-	switch s.logFormat {
+	switch logFormat {
 	case "json":
 		handler = slog.NewJSONHandler(to, options)
 	case "text":
 		handler = slog.NewTextHandler(to, options)
 	default:
-		return commandline.Usage("--log-format (SHEPHERD_LOG_FORMAT): %q is not one of json, text", s.logFormat)
+		return commandline.Usage("--log-format (SHEPHERD_LOG_FORMAT): %q is not one of json, text", logFormat)
 	}
 	s.log = slog.New(handler).With("role", command)
-	if s.process.Logging != nil {
-		s.process.Logging(s.log)
+	if s.Logging != nil {
+		s.Logging(s.log)
 	}
 	return nil
 }

@@ -7,26 +7,32 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 )
 
-// comparing defines the flags of the commands that compare replicas.
-func (f *flags) comparing() {
-	f.servers()
-	f.StringVar(&f.settings.statefulSet, "statefulset", "", "name of the StatefulSet")
+// replicaFlags are those of the commands that compare replicas.
+type replicaFlags struct {
+	serverFlags
+	statefulSet string
 }
 
-func compareCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.comparing()
-		f.output()
-	}
-	return b.command("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", commandline.Arguments(0, 1), define, runCompare)
+func (o *replicaFlags) addFlags(f *flags) {
+	o.serverFlags.addFlags(f)
+	f.StringVar(&o.statefulSet, "statefulset", "", "name of the StatefulSet")
+}
+
+type compareOptions struct {
+	replicaFlags
+	outputFlags
+}
+
+func (o *compareOptions) addFlags(f *flags) {
+	o.replicaFlags.addFlags(f)
+	o.outputFlags.addFlags(f)
 }
 
 // comparedShard is an element of the output of compare.
@@ -35,11 +41,8 @@ type comparedShard struct {
 	Error string `json:"error,omitempty"`
 }
 
-func runCompare(ctx context.Context, s *settings, args []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	cluster, shards, err := s.namedShards(ctx, strings.Join(args, ""))
+func (o *compareOptions) run(ctx context.Context, s *session, args []string) error {
+	cluster, shards, err := o.namedShards(ctx, s, strings.Join(args, ""))
 	if err != nil {
 		return err
 	}
@@ -56,14 +59,14 @@ func runCompare(ctx context.Context, s *settings, args []string) error {
 		if err != nil {
 			one.Error = err.Error()
 		}
-		if all = append(all, one); s.output == "text" {
-			if err := s.printf("%s", s.comparedText(one)); err != nil {
+		if all = append(all, one); o.output == "text" {
+			if err := s.printf("%s", o.comparedText(one)); err != nil {
 				return err
 			}
 		}
 	}
-	if s.output == "json" {
-		err = writeJSON(s.process.Out, all)
+	if o.output == "json" {
+		err = writeJSON(s.Out, all)
 	}
 	if err == nil && slices.ContainsFunc(all, func(one comparedShard) bool { return one.Differing > 0 || one.Error != "" }) {
 		return commandline.ErrReported
@@ -72,8 +75,8 @@ func runCompare(ctx context.Context, s *settings, args []string) error {
 }
 
 // namedShards returns the shards of a collection, one shard, or with "" all.
-func (s *settings) namedShards(ctx context.Context, wanted string) (cluster backup.Cluster, shards []plan.ShardName, err error) {
-	if cluster, err = s.servers(); err != nil {
+func (o *replicaFlags) namedShards(ctx context.Context, s *session, wanted string) (cluster backup.Cluster, shards []plan.ShardName, err error) {
+	if cluster, err = o.servers(s, kube.Names{StatefulSet: o.statefulSet}); err != nil {
 		return cluster, nil, err
 	}
 	collections, err := cluster.Collections(ctx)
@@ -91,15 +94,15 @@ func (s *settings) namedShards(ctx context.Context, wanted string) (cluster back
 }
 
 // replicaName returns the pod of a replica, or its URL if the peers were named so.
-func (s *settings) replicaName(r compare.Replica) string {
+func (o *replicaFlags) replicaName(r compare.Replica) string {
 	address, err := url.Parse(r.URL)
-	if err != nil || len(s.backup.urls) > 0 {
+	if err != nil || len(o.urls) > 0 {
 		return r.URL
 	}
-	return strings.TrimSuffix(address.Hostname(), "."+s.domain)
+	return strings.TrimSuffix(address.Hostname(), "."+o.access.Domain)
 }
 
-func (s *settings) comparedText(c comparedShard) string {
+func (o *replicaFlags) comparedText(c comparedShard) string {
 	name := strings.Map(visible, c.String())
 	switch {
 	case c.Error != "":
@@ -112,7 +115,7 @@ func (s *settings) comparedText(c comparedShard) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s: %d points DIFFER, such as %v\n", name, c.Differing, c.Examples)
 	for _, r := range c.Replicas {
-		fmt.Fprintf(&text, "  %s (peer %s): %d points, lacks %d\n", s.replicaName(r), r.Peer, r.Points, r.Lacks)
+		fmt.Fprintf(&text, "  %s (peer %s): %d points, lacks %d\n", o.replicaName(r), r.Peer, r.Points, r.Lacks)
 	}
 	return text.String()
 }

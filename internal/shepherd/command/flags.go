@@ -1,13 +1,14 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 )
@@ -17,7 +18,20 @@ import (
 type flags struct {
 	*commandline.Set
 
-	settings *settings
+	memory  int64
+	choices []func() error
+}
+
+// restrict makes validate fail unless the flag has one of the words.
+func (f *flags) restrict(name string, words ...string) {
+	f.choices = append(f.choices, func() error { return oneOf(name, f.Lookup(name).Value.String(), words...) })
+}
+
+func (f *flags) validate() (err error) {
+	for _, choice := range f.choices {
+		err = cmp.Or(err, choice())
+	}
+	return err
 }
 
 // must defines a flag that must not be empty.
@@ -29,10 +43,6 @@ func (f *flags) must(p *string, name, usage string) {
 func (f *flags) duration(p *time.Duration, name string, unless time.Duration, usage string) {
 	*p = unless
 	f.Var((*duration)(p), name, usage)
-}
-
-func (f *flags) fromEnvironment() {
-	f.VisitAll(func(flag *pflag.Flag) { f.From(variable(flag.Name), flag.Name) })
 }
 
 func variable(flag string) string {
@@ -69,3 +79,28 @@ func oneOf(flag, value string, words ...string) error {
 	}
 	return commandline.Usage("--%s (%s): %q is not one of %s", flag, variable(flag), value, strings.Join(words, ", "))
 }
+
+// size parses amounts of bytes as Kubernetes writes them.
+type size int64
+
+func (s *size) Set(text string) error {
+	amount, err := resource.ParseQuantity(text)
+	if err != nil || amount.Sign() < 0 {
+		return fmt.Errorf("%q is no size such as 16Mi", text)
+	}
+	*s = size(amount.Value())
+	return nil
+}
+
+func (s *size) String() string { return resource.NewQuantity(int64(*s), resource.BinarySI).String() }
+
+func (s *size) Type() string { return "size" }
+
+// explicit preserves an explicit 0: the zero value of an option means its default.
+func explicit(d time.Duration) time.Duration { return max(d, time.Nanosecond) }
+
+func (f *flags) memoryLimit() {
+	f.Int64Var(&f.memory, "memory", 0, "memory limit of the container in bytes, of which a tenth stays free of Go's; 0: unlimited")
+}
+
+func (f *flags) ownPod(p *string) { f.must(p, "pod", "name of the pod that this runs in") }

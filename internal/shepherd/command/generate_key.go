@@ -6,28 +6,26 @@ import (
 	"encoding/base64"
 	"fmt"
 
-	"github.com/spf13/cobra"
-
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 )
 
-func generateKeyCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		s := f.settings
-		f.must(&s.namespace, "namespace", "namespace of the Secret")
-		f.must(&s.secret, "secret", "name of the Secret")
-		f.StringSliceVar(&s.secretKeys, "secret-keys", []string{"api-key"}, "entries of the Secret; each gets its own random key")
-	}
-	return b.command("generate-key", "Create the Secret with the API keys, unless it exists", commandline.Arguments(0, 0), define, runGenerateKey)
+type generateKeyOptions struct {
+	namespace, secret string
+	secretKeys        []string
 }
 
-func runGenerateKey(ctx context.Context, s *settings, _ []string) error {
-	api, err := s.process.Connect()
+func (o *generateKeyOptions) addFlags(f *flags) {
+	f.must(&o.namespace, "namespace", "namespace of the Secret")
+	f.must(&o.secret, "secret", "name of the Secret")
+	f.StringSliceVar(&o.secretKeys, "secret-keys", []string{"api-key"}, "entries of the Secret; each gets its own random key")
+}
+
+func (o *generateKeyOptions) run(ctx context.Context, s *session, _ []string) error {
+	api, err := s.Connect()
 	if err != nil {
 		return err
 	}
-	made, err := apikeys.Ensure(ctx, api, s.namespace, s.secret, s.secretKeys, randomKey)
+	made, err := apikeys.Ensure(ctx, api, o.namespace, o.secret, o.secretKeys, randomKey)
 	if err != nil {
 		return err
 	}
@@ -35,7 +33,7 @@ func runGenerateKey(ctx context.Context, s *settings, _ []string) error {
 	if made {
 		said = "secret %s created\n"
 	}
-	_, err = fmt.Fprintf(s.process.Out, said, s.secret)
+	_, err = fmt.Fprintf(s.Out, said, o.secret)
 	return err
 }
 

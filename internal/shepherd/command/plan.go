@@ -3,37 +3,35 @@ package command
 import (
 	"context"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 )
 
-func planCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.looking()
-		f.output()
-		f.IntVar(&f.settings.replicas, "replicas", -1, "number of pods to plan for")
-	}
-	return b.command("plan", "Show what another number of pods would move, or why it cannot work", commandline.Arguments(0, 0), define, runPlan)
+type planOptions struct {
+	observeFlags
+	outputFlags
+	replicas int
 }
 
-func runPlan(ctx context.Context, s *settings, _ []string) error {
+func (o *planOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	o.outputFlags.addFlags(f)
+	f.IntVar(&o.replicas, "replicas", -1, "number of pods to plan for")
+}
+
+func (o *planOptions) run(ctx context.Context, s *session, _ []string) error {
 	switch {
-	case s.replicas < 0:
+	case o.replicas < 0:
 		return commandline.Usage("set the number of pods to plan for with --replicas N")
-	case s.replicas > s.replicasLimit:
-		return commandline.Usage("--replicas: %d is more than the %d that the release has permissions for", s.replicas, s.replicasLimit)
+	case o.replicas > o.replicasLimit:
+		return commandline.Usage("--replicas: %d is more than the %d that the release has permissions for", o.replicas, o.replicasLimit)
 	}
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	seen, err := s.look(ctx)
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	resize := statusscreen.MakeResize(seen.facts, seen.picture, seen.settings, seen.names.Pod, s.replicas)
-	if err := s.show(resize); err != nil {
+	resize := statusscreen.MakeResize(seen.snapshot, seen.state, seen.settings, seen.names.Pod, o.replicas)
+	if err := o.show(s, resize); err != nil {
 		return err
 	}
 	if !resize.Possible {

@@ -5,46 +5,45 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/retention"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
-func pruneCommand(b builder) *cobra.Command {
-	var o backup.PruneOptions
-	define := func(f *flags) {
-		f.operation()
-		f.retention(&o.Policy, "backup")
-		f.StringVar(&f.settings.backup.cluster, "cluster", "", "cluster whose backups to prune (default: that of the release, or else each one separately)")
-		f.takeOver()
-		f.StringVar((*string)(&o.AcceptShrink), "accept-shrink", "", "ID of a backup that rightly has much less data than those before it")
-		f.BoolVar(&f.settings.dryRun, "dry-run", false, "show what would be deleted")
-	}
-	run := func(ctx context.Context, s *settings, _ []string) error {
-		return s.runner(s.backup.object, job.Prune, "shards").Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
-			c, err := s.catalog()
-			if err != nil {
-				return "", err
-			}
-			if o.Clusters, err = s.ownClusters(ctx); err != nil {
-				return "", err
-			}
-			o.DryRun = s.dryRun
-			p, err := backup.Prune(ctx, c, o)
-			result := fmt.Sprintf("kept %d backups, and %s %d %v", p.Kept, s.deleted(), len(p.Deleted), p.Deleted)
-			if len(p.Locked) > 0 {
-				result += fmt.Sprintf("; object lock still protects %v", p.Locked)
-			}
-			if err != nil && len(p.Deleted) > 0 {
-				s.log.Warn(result)
-			}
-			return withNotes(result, p.Notes), err
-		})
-	}
-	return b.command("prune", "Delete the backups that have expired", commandline.Arguments(0, 0), define, run)
+type pruneOptions struct {
+	backupJobFlags
+	config backup.PruneOptions
+}
+
+func (o *pruneOptions) addFlags(f *flags) {
+	o.backupJobFlags.addFlags(f)
+	f.retention(&o.config.Policy, "backup")
+	f.StringVar(&o.cluster, "cluster", "", "cluster whose backups to prune (default: that of the release, or else each one separately)")
+	o.addTakeOver(f)
+	f.StringVar((*string)(&o.config.AcceptShrink), "accept-shrink", "", "ID of a backup that rightly has much less data than those before it")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be deleted")
+}
+
+func (o *pruneOptions) run(ctx context.Context, s *session, _ []string) error {
+	return o.runner(s, job.Prune, 0).Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
+		c, err := o.catalog(s)
+		if err != nil {
+			return "", err
+		}
+		if o.config.Clusters, err = o.ownClusters(ctx, s, o.releaseFlags); err != nil {
+			return "", err
+		}
+		o.config.DryRun = o.dryRun
+		p, err := backup.Prune(ctx, c, o.config)
+		result := fmt.Sprintf("kept %d backups, and %s %d %v", p.Kept, pruneVerb(o.dryRun), len(p.Deleted), p.Deleted)
+		if len(p.Locked) > 0 {
+			result += fmt.Sprintf("; object lock still protects %v", p.Locked)
+		}
+		if err != nil && len(p.Deleted) > 0 {
+			s.log.Warn(result)
+		}
+		return withNotes(result, p.Notes), err
+	})
 }
 
 // retention defines what a prune keeps. one is "backup" or "set".
@@ -57,9 +56,8 @@ func (f *flags) retention(p *retention.Policy, one string) {
 	f.IntVar(&p.MaxShrink, "max-shrink", 50, "prune nothing if the newest "+one+" has lost more than this percentage of points")
 }
 
-// deleted is the verb for the result of a prune.
-func (s *settings) deleted() string {
-	if s.dryRun {
+func pruneVerb(dryRun bool) string {
+	if dryRun {
 		return "would delete"
 	}
 	return "deleted"

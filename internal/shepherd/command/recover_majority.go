@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -9,54 +8,55 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-func recoverMajorityCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.looking()
-		f.StringSliceVar(&f.settings.lostPods, "lost", nil, "pods whose volumes are lost for good although shepherd cannot see that")
-		f.StringVar(&f.settings.confirmed, "confirm", "", "name of the StatefulSet, in place of the question")
-	}
-	return b.command("recover-majority POD", "Go on with the peer of one pod when a majority of the peers is lost for good", commandline.Arguments(1, 1), define, runRecoverMajority)
+type recoverMajorityOptions struct {
+	observeFlags
+	lostPods  []string
+	confirmed string
 }
 
-func runRecoverMajority(ctx context.Context, s *settings, args []string) error {
-	seen, err := s.look(ctx)
+func (o *recoverMajorityOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	f.StringSliceVar(&o.lostPods, "lost", nil, "pods whose volumes are lost for good although shepherd cannot see that")
+	f.StringVar(&o.confirmed, "confirm", "", "name of the StatefulSet, in place of the question")
+}
+
+func (o *recoverMajorityOptions) run(ctx context.Context, s *session, args []string) error {
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	if seen, err = s.unfence(ctx, seen, args[0]); err != nil {
+	if seen, err = o.unfence(ctx, s, seen, args[0]); err != nil {
 		return err
 	}
-	r, err := decide.PlanMajorityRecovery(seen.facts, seen.picture, args[0], s.lostPods)
+	r, err := decide.PlanMajorityRecovery(seen.snapshot, seen.state, args[0], o.lostPods)
 	if err != nil {
 		return err
 	}
 	if err := s.printf("%s", recoveryText(r)); err != nil {
 		return err
 	}
-	answer := s.confirmed
+	answer := o.confirmed
 	if answer == "" {
 		if err := s.printf("Type the name of the StatefulSet to continue: "); err != nil {
 			return err
 		}
-		answer, _ = bufio.NewReader(s.process.In).ReadString('\n') // the end of the input counts as no
+		answer = s.answer()
 	}
 	if strings.TrimSpace(answer) != seen.names.StatefulSet {
 		_ = s.printf("\nNot confirmed; nothing was changed.\n")
 		return commandline.ErrReported
 	}
 	// The answer can take minutes, and other peers may be back by now.
-	if seen, err = s.look(ctx); err != nil {
+	if seen, err = o.observe(ctx, s); err != nil {
 		return err
 	}
-	now, err := decide.PlanMajorityRecovery(seen.facts, seen.picture, args[0], s.lostPods)
+	now, err := decide.PlanMajorityRecovery(seen.snapshot, seen.state, args[0], o.lostPods)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func recoveryText(r decide.MajorityRecovery) string {
 
 // beginRecovery stores the decision, and restarts the pod of the survivor, whose start carries it out. Losses are accepted
 // only with a decision: without one, an accepted loss could later give up a shard that has come back.
-func beginRecovery(ctx context.Context, s *settings, seen look, r decide.MajorityRecovery) error {
+func beginRecovery(ctx context.Context, s *session, seen observation, r decide.MajorityRecovery) error {
 	decision := r.Request(time.Now())
 	text := decision.String()
 	if kube.ParseSurvivor(text) != decision {
@@ -111,13 +111,13 @@ const unfencedFor = time.Hour
 
 // unfence lifts the fence of a survivor, which cannot tell lost nodes from a cut, and observes the cluster once its server
 // answers. That server knows no leader, so its pod does not become ready.
-func (s *settings) unfence(ctx context.Context, seen look, pod string) (look, error) {
+func (o *recoverMajorityOptions) unfence(ctx context.Context, s *session, seen observation, pod string) (observation, error) {
 	ordinal := seen.names.Ordinal(pod)
 	answers := func(m topology.Member) bool { return m.Answers }
-	if !seen.facts.Fenced(ordinal, time.Now()) || slices.ContainsFunc(seen.picture.Members, answers) {
+	if !seen.snapshot.Fenced(ordinal, time.Now()) || slices.ContainsFunc(seen.state.Members, answers) {
 		return seen, nil
 	}
-	if len(s.lostPods) == 0 {
+	if len(o.lostPods) == 0 {
 		return seen, fmt.Errorf("recovering with %s: its server is fenced, because the other peers may still run; if they are lost for good, name their pods with --lost", pod)
 	}
 	until := time.Now().Add(unfencedFor).UTC().Format(time.RFC3339)
@@ -127,12 +127,12 @@ func (s *settings) unfence(ctx context.Context, seen look, pod string) (look, er
 	err := s.printf("The fence of %s is lifted until %s. Waiting for its server to start.\n", pod, until)
 	ctx, cancel := context.WithTimeout(ctx, unfencedFor)
 	defer cancel()
-	for err == nil && !slices.ContainsFunc(seen.picture.Members, answers) {
+	for err == nil && !slices.ContainsFunc(seen.state.Members, answers) {
 		select {
 		case <-ctx.Done():
 			return seen, fmt.Errorf("waiting for the server of %s: %w; see its log", pod, ctx.Err())
 		case <-time.After(time.Second):
-			seen, err = s.look(ctx)
+			seen, err = o.observe(ctx, s)
 		}
 	}
 	return seen, err

@@ -8,53 +8,53 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
-func replaceCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.request()
-		f.BoolVar(&f.settings.yes, "yes", false, "do not ask for confirmation")
-	}
-	return b.command("replace POD", "Replace the peer of a pod and its volumes; it is drained first, while it runs", commandline.Arguments(0, 1), define, runReplace)
+type replaceOptions struct {
+	requestFlags
+	yes bool
 }
 
-func runReplace(ctx context.Context, s *settings, args []string) error {
+func (o *replaceOptions) addFlags(f *flags) {
+	o.requestFlags.addFlags(f)
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+}
+
+func (o *replaceOptions) run(ctx context.Context, s *session, args []string) error {
 	switch {
-	case s.cancel == (len(args) == 1):
+	case o.cancel == (len(args) == 1):
 		return commandline.Usage("name one pod, or use --cancel")
-	case !s.cancel && s.names().Ordinal(args[0]) < 0:
-		return commandline.Usage("%q is not a pod of StatefulSet %s", args[0], s.statefulSet)
-	case !s.deleteClaims:
+	case !o.cancel && o.names().Ordinal(args[0]) < 0:
+		return commandline.Usage("%q is not a pod of StatefulSet %s", args[0], o.statefulSet)
+	case !o.settings.DeleteClaims:
 		return errors.New("shepherd may not delete claims: set recovery.deleteClaims=true and guard.enabled=true")
 	}
-	seen, err := s.look(ctx)
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	if s.cancel {
+	if o.cancel {
 		return cancelReplacement(ctx, s, seen)
 	}
 	ordinal := seen.names.Ordinal(args[0])
-	if going := seen.facts.Replacement; going != nil && going.Ordinal == ordinal {
-		return followReplacement(ctx, s, *going)
+	if going := seen.snapshot.Replacement; going != nil && going.Ordinal == ordinal {
+		return o.followReplacement(ctx, s, *going)
 	}
-	request, err := tend.NewReplacement(seen.facts, seen.picture, ordinal)
+	request, err := tend.NewReplacement(seen.snapshot, seen.state, ordinal)
 	if err != nil {
 		return fmt.Errorf("replacing the peer of %s: %w", args[0], err)
 	}
 	if err := s.printf("%s", consequences(seen, request)); err != nil {
 		return err
 	}
-	if !s.yes {
+	if !o.yes {
 		if err := s.printf("Type yes to continue: "); err != nil {
 			return err
 		}
-		if !confirmed(s) {
+		if s.answer() != "yes" {
 			return errors.New("not confirmed; nothing was changed")
 		}
 	}
@@ -65,20 +65,20 @@ func runReplace(ctx context.Context, s *settings, args []string) error {
 	if !stored {
 		return errors.New("another peer is being replaced, and only one can be at a time")
 	}
-	return followReplacement(ctx, s, request)
+	return o.followReplacement(ctx, s, request)
 }
 
 // consequences says what a replacement deletes, and what comes in its place.
-func consequences(seen look, r tend.Replacement) string {
+func consequences(seen observation, r tend.Replacement) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "Peer %d (%s) leaves the cluster. Its %d replicas move to the other peers, or are copied from them.\n", r.Peer, r.Pod, len(seen.picture.Replicas(r.Peer)))
-	if least, collection := tend.MinReplicas(seen.picture); least >= seen.picture.Size() {
+	fmt.Fprintf(&text, "Peer %d (%s) leaves the cluster. Its %d replicas move to the other peers, or are copied from them.\n", r.Peer, r.Pod, len(seen.state.Replicas(r.Peer)))
+	if least, collection := tend.MinReplicas(seen.state); least >= seen.state.Size() {
 		fmt.Fprintf(&text, "Collection %s has a copy on every peer, so it has one copy less until the new peer has received it.\n", collection)
 	}
 	text.WriteString("These claims are deleted with all their files, including snapshots and audit logs:\n")
-	for _, v := range seen.facts.Volumes {
+	for _, v := range seen.snapshot.Volumes {
 		if slices.Contains(r.Claims, v.UID) {
-			next := seen.facts.StatefulSet.Template(v.Template)
+			next := seen.snapshot.StatefulSet.Template(v.Template)
 			fmt.Fprintf(&text, "  %s: %s, then %s\n", v.Claim, describeVolume(v.Requested, v.Class), describeVolume(next.Size, next.Class))
 		}
 	}
@@ -92,16 +92,16 @@ func describeVolume(size int64, class string) string {
 	return kube.Quantity(size) + " of class " + class
 }
 
-func cancelReplacement(ctx context.Context, s *settings, seen look) error {
-	r := seen.facts.Replacement
+func cancelReplacement(ctx context.Context, s *session, seen observation) error {
+	r := seen.snapshot.Replacement
 	switch {
-	case seen.facts.NoState != "":
-		return errors.New(seen.facts.NoState)
+	case seen.snapshot.NoState != "":
+		return errors.New(seen.snapshot.NoState)
 	case r == nil:
 		return s.printf("No peer is being replaced.\n")
-	case !r.Cancelable(seen.facts):
+	case !r.Cancelable(seen.snapshot):
 		return fmt.Errorf("it is too late to cancel: peer %d has left the cluster, and the claims of %s are being deleted", r.Peer, r.Pod)
-	case r.Unattended && !seen.facts.StatefulSet.Paused && !r.ClaimsGone(seen.facts):
+	case r.Unattended && !seen.snapshot.StatefulSet.Paused && !r.ClaimsGone(seen.snapshot):
 		return fmt.Errorf("shepherd replaces peer %d because its node is lost, and would begin again: pause shepherd first", r.Peer)
 	}
 	if err := seen.client.UpdateState(ctx, r.Forget); err != nil {
@@ -111,16 +111,16 @@ func cancelReplacement(ctx context.Context, s *settings, seen look) error {
 }
 
 // followReplacement shows the progress of a request until the new peer has joined.
-func followReplacement(ctx context.Context, s *settings, r tend.Replacement) error {
-	if err := s.printf("Replacing peer %d (%s). This goes on if you stop watching. `shepherd replace --cancel` cancels it.\n", r.Peer, r.Pod); err != nil || s.noWait {
+func (o *replaceOptions) followReplacement(ctx context.Context, s *session, r tend.Replacement) error {
+	if err := s.printf("Replacing peer %d (%s). This goes on if you stop watching. `shepherd replace --cancel` cancels it.\n", r.Peer, r.Pod); err != nil || o.noWait {
 		return err
 	}
-	return s.followRequest(ctx, func(seen look) (string, bool, error) {
-		if r.Stored(seen.facts.State) {
+	return o.followRequest(ctx, s, func(seen observation) (string, bool, error) {
+		if r.Stored(seen.snapshot.State) {
 			return replacementProgress(seen, r), false, nil
 		}
-		for _, m := range seen.picture.ByPod(r.Pod) {
-			if m.ID != r.Peer && seen.picture.Joined(m.ID) && r.ClaimsGone(seen.facts) {
+		for _, m := range seen.state.ByPod(r.Pod) {
+			if m.ID != r.Peer && seen.state.Joined(m.ID) && r.ClaimsGone(seen.snapshot) {
 				return fmt.Sprintf("Replaced: %s has joined on new volumes. Shepherd now spreads the shards; `shepherd status` shows that.", m), true, nil
 			}
 		}
@@ -128,13 +128,13 @@ func followReplacement(ctx context.Context, s *settings, r tend.Replacement) err
 	})
 }
 
-func replacementProgress(seen look, r tend.Replacement) string {
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
-	line := fmt.Sprintf("%d replicas left", len(seen.picture.Replicas(r.Peer)))
-	for _, note := range outlook.Notes {
+func replacementProgress(seen observation, r tend.Replacement) string {
+	decision := seen.decision()
+	line := fmt.Sprintf("%d replicas left", len(seen.state.Replicas(r.Peer)))
+	for _, note := range decision.Notes {
 		if note.Reason == tend.Replacing {
 			line += "; " + note.Text
 		}
 	}
-	return line + obstacles(outlook)
+	return line + obstacles(decision)
 }

@@ -8,32 +8,37 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
-// request defines the flags of a command that stores a request for tend.
-func (f *flags) request() {
-	s := f.settings
-	f.looking()
-	f.BoolVar(&s.cancel, "cancel", false, "cancel the request; the pods that were being drained receive shards again")
-	f.BoolVar(&s.noWait, "no-wait", false, "store the request and do not show its progress")
-	f.duration(&s.interval, "interval", 2*time.Second, "interval between two lines of progress")
+// requestFlags are those of a command that stores a request for tend.
+type requestFlags struct {
+	observeFlags
+	cancel, noWait bool
+	interval       time.Duration
 }
 
-// followRequest prints the line that judge returns for each look, if it has changed, until judge says that the request is done.
-// An error of judge ends it only if the next look has one too: a look is not from one moment, so it may have seen the end of
-// the request and not yet its result.
-func (s *settings) followRequest(ctx context.Context, judge func(look) (line string, done bool, err error)) error {
-	last, doubted := "", false
+func (o *requestFlags) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	f.BoolVar(&o.cancel, "cancel", false, "cancel the request; the pods that were being drained receive shards again")
+	f.BoolVar(&o.noWait, "no-wait", false, "store the request and do not show its progress")
+	f.duration(&o.interval, "interval", 2*time.Second, "interval between two lines of progress")
+}
+
+// followRequest prints the line that judge returns for each observation, if it has changed, until judge says that the request
+// is done. The first error of judge does not end it: an observation is not atomic, so it may have seen the end of the request
+// and not yet its result.
+func (o *requestFlags) followRequest(ctx context.Context, s *session, judge func(observation) (line string, done bool, err error)) error {
+	last, failedOnce := "", false
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(s.interval):
+		case <-time.After(o.interval):
 		}
-		seen, err := s.look(ctx)
+		seen, err := o.observe(ctx, s)
 		if ctx.Err() != nil {
 			continue
 		}
-		if err == nil && seen.facts.NoState != "" {
-			err = errors.New(seen.facts.NoState)
+		if err == nil && seen.snapshot.NoState != "" {
+			err = errors.New(seen.snapshot.NoState)
 		}
 		if err != nil {
 			// The request is stored, and goes on without this command.
@@ -44,10 +49,10 @@ func (s *settings) followRequest(ctx context.Context, judge func(look) (line str
 		}
 		line, done, err := judge(seen)
 		switch {
-		case err != nil && doubted:
+		case err != nil && failedOnce:
 			return err
 		case err != nil:
-			doubted = true
+			failedOnce = true
 		case line != last:
 			if err := s.printf("%s\n", line); err != nil || done {
 				return err
@@ -58,12 +63,12 @@ func (s *settings) followRequest(ctx context.Context, judge func(look) (line str
 }
 
 // obstacles returns a line for each reason for which a request may not go on. Each begins with a line break.
-func obstacles(o tend.Outlook) string {
+func obstacles(d tend.Outlook) string {
 	text := ""
-	if o.Held != "" {
-		text += "\n! " + o.Held
+	if d.Held != "" {
+		text += "\n! " + d.Held
 	}
-	for _, note := range o.Notes {
+	for _, note := range d.Notes {
 		if note.Warning {
 			text += "\n! " + note.Reason + ": " + note.Text
 		}

@@ -10,88 +10,85 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
-// restoreFlags are those of the command restore alone.
-type restoreFlags struct {
-	backup.RestoreOptions
-	at    string
-	abort bool
+type restoreOptions struct {
+	backupJobFlags
+	copyFlags
+	identityFlags
+	config backup.RestoreOptions
+	at     string
+	abort  bool
 }
 
-func restoreCommand(b builder) *cobra.Command {
-	r := &restoreFlags{}
-	define := func(f *flags) {
-		f.operation()
-		f.copying()
-		f.identity()
-		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
-		f.StringVar(&r.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
-		f.StringVar(&r.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
-		f.StringSliceVar(&r.Collections, "collections", nil, "collections to restore (default: all)")
-		f.StringSliceVar((*[]string)(&r.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
-		f.StringVar(&r.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
-		f.StringVar(&r.Alias, "alias", "", "point this alias to the one restored collection at the end")
-		f.BoolVar(&r.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
-		f.IntVar(&r.ReplicationFactor, "replication-factor", 0, "replicas of each shard (default: as in the backup)")
-		f.BoolVar(&r.AcceptDifferences, "accept-differences", false, "only warn of counts, fingerprints and settings that differ from the backup")
-		f.Var((*size)(&r.UploadRoom), "snapshots-size", "size of each server's snapshots volume, through which shards pass; 0: unknown")
-		f.BoolVar(&f.settings.dryRun, "dry-run", false, "check and show the plan, and change nothing")
-		f.BoolVar(&r.abort, "abort", false, "restore nothing, and delete the collections that an interrupted restore has not finished")
-	}
-	run := func(ctx context.Context, s *settings, _ []string) error {
-		if err := r.parse(s); err != nil {
-			return err
-		}
-		return s.runner(s.backup.object, job.Restore, "shards").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
-			return r.restore(ctx, s, progress)
-		})
-	}
-	return b.command("restore", "Create collections from a backup", commandline.Arguments(0, 0), define, run)
+func (o *restoreOptions) addFlags(f *flags) {
+	o.backupJobFlags.addFlags(f)
+	o.copyFlags.addFlags(f)
+	o.identityFlags.addFlags(f)
+	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
+	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
+	f.StringVar(&o.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
+	f.StringSliceVar(&o.config.Collections, "collections", nil, "collections to restore (default: all)")
+	f.StringSliceVar((*[]string)(&o.config.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
+	f.StringVar(&o.config.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
+	f.StringVar(&o.config.Alias, "alias", "", "point this alias to the one restored collection at the end")
+	f.BoolVar(&o.config.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
+	f.IntVar(&o.config.ReplicationFactor, "replication-factor", 0, "replicas of each shard (default: as in the backup)")
+	f.BoolVar(&o.config.AcceptDifferences, "accept-differences", false, "only warn of counts, fingerprints and settings that differ from the backup")
+	f.Var((*size)(&o.config.UploadRoom), "snapshots-size", "size of each server's snapshots volume, through which shards pass; 0: unknown")
+	f.BoolVar(&o.dryRun, "dry-run", false, "check and show the plan, and change nothing")
+	f.BoolVar(&o.abort, "abort", false, "restore nothing, and delete the collections that an interrupted restore has not finished")
 }
 
-func (r *restoreFlags) parse(s *settings) (err error) {
+func (o *restoreOptions) run(ctx context.Context, s *session, _ []string) error {
+	if err := o.parse(); err != nil {
+		return err
+	}
+	return o.runner(s, job.Restore, o.maxRate).Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return o.restore(ctx, s, progress)
+	})
+}
+
+func (o *restoreOptions) parse() (err error) {
 	switch {
-	case r.ReplicationFactor < 0:
-		return commandline.Usage("--replication-factor: %d is negative", r.ReplicationFactor)
-	case r.abort && s.dryRun:
+	case o.config.ReplicationFactor < 0:
+		return commandline.Usage("--replication-factor: %d is negative", o.config.ReplicationFactor)
+	case o.abort && o.dryRun:
 		return commandline.Usage("set --abort or --dry-run, not both")
-	case r.at != "" && r.ID != "":
+	case o.at != "" && o.config.ID != "":
 		return commandline.Usage("set --backup or --at, not both")
-	case r.at != "":
-		if r.At, err = time.Parse(time.RFC3339, r.at); err != nil {
-			return commandline.Usage("--at: %q is no time such as 2026-12-24T08:00:00Z", r.at)
+	case o.at != "":
+		if o.config.At, err = time.Parse(time.RFC3339, o.at); err != nil {
+			return commandline.Usage("--at: %q is no time such as 2026-12-24T08:00:00Z", o.at)
 		}
 	}
 	return nil
 }
 
-func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backup.Progress) (string, error) {
+func (o *restoreOptions) restore(ctx context.Context, s *session, progress *backup.Progress) (string, error) {
 	began := time.Now()
-	copier, err := s.job(progress)
+	copier, err := o.copier(s, o.names(), o.storeFlags, progress)
 	if err != nil {
 		return "", err
 	}
-	if r.abort {
-		deleted, err := copier.Cluster.Abort(ctx, r.Concerns)
+	if o.abort {
+		deleted, err := copier.Cluster.Abort(ctx, o.config.Concerns)
 		return fmt.Sprintf("deleted %d unfinished collections %v", len(deleted), deleted), err
 	}
-	if r.Identities, err = s.identities(); err != nil {
+	if o.config.Identities, err = o.identities(s); err != nil {
 		return "", err
 	}
-	if r.Free, err = s.freeSpace(ctx); err != nil {
+	if o.config.Free, err = o.freeSpace(ctx, s); err != nil {
 		return "", err
 	}
-	plan, err := copier.Plan(ctx, r.RestoreOptions)
+	plan, err := copier.Plan(ctx, o.config)
 	if err != nil {
 		return "", err
 	}
-	if err := s.printf("%s", planText(plan)); err != nil || s.dryRun {
+	if err := s.printf("%s", planText(plan)); err != nil || o.dryRun {
 		return "this was a dry run: the restore can begin, and nothing was changed", cmp.Or(err, plan.Damage())
 	}
 	err = copier.Restore(ctx, plan)
@@ -99,11 +96,11 @@ func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backu
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.
-func (s *settings) freeSpace(ctx context.Context) (free []int64, err error) {
-	if s.backup.object == "" {
+func (o *restoreOptions) freeSpace(ctx context.Context, s *session) (free []int64, err error) {
+	if o.backupObject == "" {
 		return nil, nil
 	}
-	client, err := s.kube()
+	client, err := o.kube(s)
 	if err != nil {
 		return nil, err
 	}

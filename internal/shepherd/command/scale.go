@@ -8,38 +8,34 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 )
 
-func scaleCommand(b builder) *cobra.Command {
-	return b.command("scale PODS", "Change the number of pods; pods that leave are drained first, while they run", commandline.Arguments(0, 1), (*flags).request, runScale)
-}
+type scaleOptions struct{ requestFlags }
 
-func runScale(ctx context.Context, s *settings, args []string) error {
-	if s.cancel {
-		return cancelScale(ctx, s, args)
+func (o *scaleOptions) run(ctx context.Context, s *session, args []string) error {
+	if o.cancel {
+		return o.cancelScale(ctx, s, args)
 	}
-	to, err := podsToHave(s, args)
+	to, err := o.podsToHave(args)
 	if err != nil {
 		return err
 	}
-	seen, err := s.look(ctx)
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	from := seen.facts.StatefulSet.Replicas
+	from := seen.snapshot.StatefulSet.Replicas
 	switch {
 	case to == from:
 		return keep(ctx, s, seen)
 	case to > from:
 		return grow(ctx, s, seen, to)
 	}
-	if least, _ := tend.MinReplicas(seen.picture); to < least {
+	if least, _ := tend.MinReplicas(seen.state); to < least {
 		return fmt.Errorf("scaling down to %d: a collection has a replication factor of %d, which needs as many peers; lower the factor first, or keep %d pods",
 			to, least, least)
 	}
@@ -48,14 +44,14 @@ func runScale(ctx context.Context, s *settings, args []string) error {
 		return err
 	}
 	if err := s.printf("Scaling down from %s. The pods above are drained first, and run until then.\n"+
-		"This goes on if you stop watching. `shepherd scale --cancel` cancels it.\n", request); err != nil || s.noWait {
+		"This goes on if you stop watching. `shepherd scale --cancel` cancels it.\n", request); err != nil || o.noWait {
 		return err
 	}
-	return follow(ctx, s, request)
+	return o.follow(ctx, s, request)
 }
 
 // podsToHave returns the number of pods in the arguments.
-func podsToHave(s *settings, args []string) (int, error) {
+func (o *scaleOptions) podsToHave(args []string) (int, error) {
 	if len(args) != 1 {
 		return 0, commandline.Usage("name the number of pods, or --cancel")
 	}
@@ -63,19 +59,19 @@ func podsToHave(s *settings, args []string) (int, error) {
 	switch {
 	case err != nil || pods < 1:
 		return 0, commandline.Usage("%q is not a number of pods; to stop all pods, use kubectl scale --replicas 0: nothing is drained then", args[0])
-	case pods > s.replicasLimit:
-		return 0, commandline.Usage("%d is more than the %d pods that the release has permissions for", pods, s.replicasLimit)
-	case s.autoscaled:
+	case pods > o.replicasLimit:
+		return 0, commandline.Usage("%d is more than the %d pods that the release has permissions for", pods, o.replicasLimit)
+	case o.autoscaled:
 		return 0, commandline.Usage("a HorizontalPodAutoscaler decides on the number of pods: change autoscaling.minReplicas and autoscaling.maxReplicas in the values")
 	}
 	return pods, nil
 }
 
-func cancelScale(ctx context.Context, s *settings, args []string) error {
+func (o *scaleOptions) cancelScale(ctx context.Context, s *session, args []string) error {
 	if len(args) > 0 {
 		return commandline.Usage("--cancel takes no number of pods")
 	}
-	client, err := s.kube()
+	client, err := o.kube(s)
 	if err != nil {
 		return err
 	}
@@ -104,12 +100,12 @@ func forgetRequest(ctx context.Context, client *kube.Client) (request tend.Scale
 }
 
 // keep leaves the number of pods as it is. A request to scale down no longer holds then.
-func keep(ctx context.Context, s *settings, seen look) error {
+func keep(ctx context.Context, s *session, seen observation) error {
 	cancelled, err := forgetRequest(ctx, seen.client)
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("The StatefulSet has %d pods.\n", seen.facts.StatefulSet.Replicas)
+	text := fmt.Sprintf("The StatefulSet has %d pods.\n", seen.snapshot.StatefulSet.Replicas)
 	if cancelled.To != 0 {
 		text += cancelledText(cancelled)
 	}
@@ -117,8 +113,8 @@ func keep(ctx context.Context, s *settings, seen look) error {
 }
 
 // grow adds pods, which need nothing first. A request to scale down no longer holds then.
-func grow(ctx context.Context, s *settings, seen look, to int) error {
-	from := seen.facts.StatefulSet.Replicas
+func grow(ctx context.Context, s *session, seen observation, to int) error {
+	from := seen.snapshot.StatefulSet.Replicas
 	if _, err := forgetRequest(ctx, seen.client); err != nil {
 		return err
 	}
@@ -133,12 +129,12 @@ func inTheValues(pods int) string {
 }
 
 // follow shows the progress of a request until it is done.
-func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
-	return s.followRequest(ctx, func(seen look) (string, bool, error) {
+func (o *scaleOptions) follow(ctx context.Context, s *session, request tend.ScaleRequest) error {
+	return o.followRequest(ctx, s, func(seen observation) (string, bool, error) {
 		switch {
-		case seen.facts.StatefulSet.Replicas == request.To:
+		case seen.snapshot.StatefulSet.Replicas == request.To:
 			return fmt.Sprintf("Scaled down to %d.\n%s", request.To, strings.TrimSpace(inTheValues(request.To))), true, nil
-		case seen.facts.Scale != request:
+		case seen.snapshot.Scale != request:
 			return "", false, errors.New("the request is gone: it was cancelled, or somebody else has changed the number of pods")
 		}
 		return progress(seen, request), false, nil
@@ -146,10 +142,10 @@ func follow(ctx context.Context, s *settings, request tend.ScaleRequest) error {
 }
 
 // progress says what is left on the pods that leave, and how long that takes or why it does not move.
-func progress(seen look, request tend.ScaleRequest) string {
+func progress(seen observation, request tend.ScaleRequest) string {
 	var leaving []statusscreen.Peer
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
-	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.facts, seen.picture, outlook)
+	decision := seen.decision()
+	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.snapshot, seen.state, decision)
 	for ordinal := request.To; ordinal < request.From; ordinal++ {
 		i := slices.IndexFunc(status.Peers, func(p statusscreen.Peer) bool { return p.Pod == seen.names.Pod(ordinal) })
 		if i >= 0 {
@@ -164,12 +160,5 @@ func progress(seen look, request tend.ScaleRequest) string {
 	if status.Drain != nil {
 		text += "\n" + status.Drain.String()
 	}
-	return text + obstacles(outlook)
-}
-
-func (s *settings) printf(format string, args ...any) error {
-	if _, err := fmt.Fprintf(s.process.Out, format, args...); err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
-	}
-	return nil
+	return text + obstacles(decision)
 }

@@ -2,29 +2,30 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
-	"github.com/spf13/cobra"
-
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 )
 
-func statusCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.looking()
-		f.StringVar(&f.settings.lease, "lease", "", "Lease of the stop permit (default: the StatefulSet's name with -stop)")
-		f.volumeSnapshotObject()
-		f.output()
-	}
-	return b.command("status", "Show peers, volumes, shards, transfers, and the next changes", commandline.Arguments(0, 0), define, runStatus)
+type statusOptions struct {
+	observeFlags
+	outputFlags
+	snapshotObject string
 }
 
-func runStatus(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	seen, err := s.look(ctx)
+func (o *statusOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	o.addLease(f)
+	f.volumeSnapshotObject(&o.snapshotObject)
+	o.outputFlags.addFlags(f)
+}
+
+func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
+	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -32,8 +33,40 @@ func runStatus(ctx context.Context, s *settings, _ []string) error {
 	if err != nil {
 		return err
 	}
-	outlook := tend.Next(seen.facts, seen.picture, seen.settings)
-	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.facts, seen.picture, outlook)
-	status.VolumeSnapshots = s.volumeSnapshotStatus(ctx, seen.client)
-	return s.show(status)
+	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, seen.decision())
+	status.VolumeSnapshots = o.volumeSnapshotStatus(ctx, s, seen.client)
+	return o.show(s, status)
+}
+
+// volumeSnapshotStatus returns the line of the status about volume snapshots; "" if the release takes none.
+func (o *statusOptions) volumeSnapshotStatus(ctx context.Context, s *session, client *kube.Client) string {
+	if o.snapshotObject == "" {
+		return ""
+	}
+	const title = "volume snapshots: "
+	snapshots, err := s.snapshotClient(o.names())
+	if err != nil {
+		return title + err.Error()
+	}
+	sets, err := snapshots.List(ctx)
+	if err != nil {
+		return title + err.Error()
+	}
+	text := title + "no complete set"
+	if newest, found := sets.Newest(); found {
+		text = fmt.Sprintf("%s%d complete, the newest is %s, %s old", title, sets.Usable(), newest.ID, age(newest.Created))
+	}
+	reports, err := client.ConfigMap(ctx, o.snapshotObject)
+	if err != nil {
+		return text + "; " + err.Error()
+	}
+	if taking := job.Read(reports, volumesnapshot.OperationTake); taking.Running {
+		text += "; a set is being taken: " + taking.Progress("volumes")
+	}
+	for _, operation := range []string{volumesnapshot.OperationTake, volumesnapshot.OperationPrune} {
+		if failure := job.Read(reports, operation).Error; failure != "" {
+			text += "; the last Job failed: " + strings.Map(visible, failure)
+		}
+	}
+	return text
 }

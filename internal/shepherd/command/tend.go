@@ -2,63 +2,66 @@ package command
 
 import (
 	"context"
-	"encoding/json"
+	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/trust"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 )
 
-func tendCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		s := f.settings
-		f.cluster()
-		f.kubernetes()
-		f.ownPod()
-		f.planning()
-		f.StringVar(&s.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
-		f.StringVar(&s.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
-		f.StringVar(&s.metricsListen, "metrics-listen", ":6338", "address on which to serve metrics")
-		f.duration(&s.interval, "interval", 3*time.Second, "interval between two observations of the cluster")
-		f.IntVar(&s.confirm, "confirm", 3, "number of consecutive observations that a change needs")
-		f.IntVar(&s.maxConcurrentTransfers, "max-concurrent-transfers", 1, "number of shard transfers in progress at the same time")
-		f.StringVar(&s.transferMethod, "transfer-method", "", "stream_records, snapshot or wal_delta (default: snapshot for a large replica that is not optimizing, else stream_records)")
-		f.IntVar(&s.compare.RequestsPerMinute, "compare-requests-per-minute", 0, "budget of the walk that compares the replicas of all shards; 0: no walk")
-		f.BoolVar(&s.compare.Repair, "repair-transfers", true, "repair a replica into which a transfer has brought deleted points back")
-		s.tls.define(f)
-		f.publishing()
-		f.monitoring()
-		f.volumeSnapshotMonitoring()
-		f.BoolVar(&s.dryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
-	}
-	return b.command("tend", "Drain, repair and balance the whole cluster (one leader at a time)", commandline.Arguments(0, 0), define, runTend)
+type tendOptions struct {
+	observeFlags
+	caFlags
+	backupFlags
+	pod, metricsListen, snapshotObject string
+
+	loop      tend.Options
+	publisher trust.Publisher
+	backups   job.BackupMonitor
+	snapshots volumesnapshot.Monitor
 }
 
-func runTend(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("transfer-method", s.transferMethod, "", "stream_records", "snapshot", "wal_delta"); err != nil {
-		return err
-	}
-	planning, err := s.planningSettings()
-	if err != nil {
-		return err
-	}
-	peers, err := s.peers("")
-	if err != nil {
-		return err
-	}
-	client, err := s.kube()
+func (o *tendOptions) addFlags(f *flags) {
+	o.observeFlags.addFlags(f)
+	f.ownPod(&o.pod)
+	f.StringVar(&o.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
+	f.StringVar(&o.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
+	f.StringVar(&o.metricsListen, "metrics-listen", ":6338", "address on which to serve metrics")
+	f.duration(&o.loop.Interval, "interval", 3*time.Second, "interval between two observations of the cluster")
+	f.IntVar(&o.loop.Confirm, "confirm", 3, "number of consecutive observations that a change needs")
+	f.IntVar(&o.settings.Limit, "max-concurrent-transfers", 1, "number of shard transfers in progress at the same time")
+	f.StringVar(&o.loop.Method, "transfer-method", "", "stream_records, snapshot or wal_delta (default: snapshot for a large replica that is not optimizing, else stream_records)")
+	f.restrict("transfer-method", "", "stream_records", "snapshot", "wal_delta")
+	f.IntVar(&o.loop.Compare.RequestsPerMinute, "compare-requests-per-minute", 0, "budget of the walk that compares the replicas of all shards; 0: no walk")
+	f.BoolVar(&o.loop.Compare.Repair, "repair-transfers", true, "repair a replica into which a transfer has brought deleted points back")
+	o.caFlags.addFlags(f)
+	f.publisher(&o.publisher)
+	o.backupFlags.addFlags(f)
+	o.addTakeOver(f)
+	f.duration(&o.backups.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups and of the volume snapshots")
+	f.duration(&o.backups.RPO, "rpo", defaultRPO, "for alerts: how old the newest backup may be")
+	f.duration(&o.backups.RTO, "rto", 0, "for alerts: how long a restore may take")
+	f.duration(&o.backups.VerifyWithin, "verify-within", 0, "for alerts: how old the newest verified backup may be")
+	f.volumeSnapshotObject(&o.snapshotObject)
+	f.duration(&o.snapshots.RPO, "volume-snapshot-rpo", defaultRPO, "for alerts: how old the newest set of volume snapshots may be")
+	f.BoolVar(&o.loop.DryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
+}
+
+func (o *tendOptions) run(ctx context.Context, s *session, _ []string) error {
+	// In a new release, tend itself fills the Secret from which its CA file comes.
+	o.access.CAPending = o.publisher.Source != ""
+	peers, client, err := o.clients(s)
 	if err != nil {
 		return err
 	}
@@ -66,117 +69,118 @@ func runTend(ctx context.Context, s *settings, _ []string) error {
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	leads := promauto.With(registry).NewGauge(prometheus.GaugeOpts{Name: "shepherd_leader", Help: "1 while this tend holds the leader's Lease."})
 	group, running := errgroup.WithContext(ctx)
-	pulse := &tend.Pulse{}
-	group.Go(func() error { return serveMetrics(running, s.metricsListen, registry, pulse.Err) })
+	o.loop.Pulse = &tend.Pulse{}
+	group.Go(func() error { return serveMetrics(running, o.metricsListen, registry, o.loop.Pulse.Err) })
 	group.Go(func() error {
-		s.createLeases(running, client)
-		return client.Lead(running, s.pod, kube.DefaultLeaderTiming, func(ctx context.Context) error {
-			s.log.Info("leading", "pod", s.pod)
+		o.leases(s, client).create(running)
+		return client.Lead(running, o.pod, kube.DefaultLeaderTiming, func(ctx context.Context) error {
+			s.log.Info("leading", "pod", o.pod)
 			leads.Set(1)
 			defer leads.Set(0)
 			events := client.Recorder("shepherd")
 			defer events.Close()
 			leading, ctx := errgroup.WithContext(ctx)
-			leading.Go(func() error { return s.reconcileLeases(ctx, client) })
-			if s.tls.authoritySecret != "" && !s.dryRun {
-				leading.Go(func() error { return s.keeper(client).Run(ctx) })
+			for _, f := range o.features(s, peers, client, events, registry) {
+				if f.enabled {
+					leading.Go(func() error { return f.service.Run(ctx) })
+				}
 			}
-			// Also in a dry run: no server starts without it.
-			if s.tls.trustConfigMap != "" {
-				leading.Go(func() error { return s.publisher(client, events).Run(ctx, registry) })
-			}
-			if s.backup.store.Bucket != "" {
-				leading.Go(func() error { return s.monitorBackups(ctx, client, registry) })
-			}
-			if s.volumeSnapshots.object != "" {
-				leading.Go(func() error { return s.monitorVolumeSnapshots(ctx, client, registry) })
-			}
-			leading.Go(func() error { return s.tend(ctx, client, events, peers, planning, registry, pulse) })
 			return leading.Wait()
 		})
 	})
 	return untilStopped(ctx, group.Wait())
 }
 
-// createLeases creates the missing Leases of the release. Only tend has that permission, which RBAC cannot limit by name.
-func (s *settings) createLeases(ctx context.Context, client *kube.Client) {
-	names := []string{s.names().Leader, s.names().Lease, s.backup.object, s.volumeSnapshots.object}
-	if err := client.CreateLeases(ctx, slices.DeleteFunc(names, func(name string) bool { return name == "" })...); err != nil && ctx.Err() == nil {
-		s.log.Warn(err.Error())
+// feature is what runs only while this process leads. Its context ends when the Lease is lost. If it returns an error, all
+// features end, and so does the process.
+type feature struct {
+	service interface{ Run(context.Context) error }
+	enabled bool
+}
+
+// features lists all that the leader runs.
+func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) []feature {
+	return []feature{
+		{o.leases(s, client), true},
+		{o.keeper(s, client), o.ca.Authority != "" && !o.loop.DryRun},
+		{o.trustPublisher(s, client, events, registry), o.publisher.ConfigMap != ""}, // also in a dry run: no server starts without it
+		{o.backupMonitor(s, client, registry), o.store.Bucket != ""},
+		{o.snapshotMonitor(s, client, registry), o.snapshotObject != ""},
+		{o.reconciler(s, peers, client, events, registry), true},
 	}
 }
 
-func (s *settings) reconcileLeases(ctx context.Context, client *kube.Client) error {
+func (o *tendOptions) trustPublisher(s *session, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) trust.Publisher {
+	p := o.publisher
+	p.Live, p.Settings.Names, p.Settings.Domain = o.ca.Servers, o.ca.Settings.Names, o.access.Domain
+	p.Kubernetes, p.Event, p.Registerer, p.Log = client, events.Event, registry, s.log
+	return p
+}
+
+func (o *tendOptions) backupMonitor(s *session, client *kube.Client, registry prometheus.Registerer) *job.BackupMonitor {
+	m := &o.backups
+	m.Registerer, m.Log = registry, s.log
+	m.Reports = func(ctx context.Context) (map[string]string, error) { return client.ConfigMap(ctx, o.backupObject) }
+	m.List = func(ctx context.Context) (catalog.Backups, error) { return o.listOwnBackups(ctx, s, o.releaseFlags) }
+	return m
+}
+
+func (o *tendOptions) snapshotMonitor(s *session, client *kube.Client, registry prometheus.Registerer) *volumesnapshot.Monitor {
+	m := &o.snapshots
+	m.Interval, m.Registerer, m.Log = o.backups.Interval, registry, s.log
+	m.Reports = func(ctx context.Context) (map[string]string, error) { return client.ConfigMap(ctx, o.snapshotObject) }
+	m.Connect = func() (volumesnapshot.Client, error) { return s.snapshotClient(o.names()) }
+	return m
+}
+
+func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) reconciler {
+	l := o.loop
+	l.Store, l.Events, l.Registerer, l.Log = client, events, registry, s.log
+	l.Pod, l.Ordinals, l.Settings = client.Names().Pod, o.replicasLimit, o.settings
+	l.Peer = func(pod string) tend.Peer { return peers.Client(pod) }
+	l.Copying = func() bool { return o.backups.Busy() || o.snapshots.Busy() }
+	return reconciler{client, l}
+}
+
+// reconciler runs the loop of package tend on a cache that lives as long as the leadership.
+type reconciler struct {
+	client *kube.Client
+	loop   tend.Options
+}
+
+func (r reconciler) Run(ctx context.Context) (err error) {
+	if r.loop.Kubernetes, err = r.client.Watch(ctx); err != nil {
+		return err
+	}
+	r.loop.Leading = func() bool { return ctx.Err() == nil }
+	return tend.Run(ctx, r.loop)
+}
+
+func (o *tendOptions) leases(s *session, client *kube.Client) leases {
+	names := []string{o.names().Leader, o.names().Lease, o.backupObject, o.snapshotObject}
+	return leases{client, slices.DeleteFunc(names, func(name string) bool { return name == "" }), s.log}
+}
+
+// leases creates the missing Leases of the release. Only tend has that permission, which RBAC cannot limit by name.
+type leases struct {
+	client *kube.Client
+	names  []string
+	log    *slog.Logger
+}
+
+func (l leases) create(ctx context.Context) {
+	if err := l.client.CreateLeases(ctx, l.names...); err != nil && ctx.Err() == nil {
+		l.log.Warn(err.Error())
+	}
+}
+
+func (l leases) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(30 * time.Second):
-			s.createLeases(ctx, client)
+			l.create(ctx)
 		}
 	}
-}
-
-// tend runs as the leader until its context ends, which happens when the Lease is lost.
-func (s *settings) tend(ctx context.Context, client *kube.Client, events *kube.Recorder, peers *connect.Cluster, planning tend.Settings, registry prometheus.Registerer, pulse *tend.Pulse) error {
-	cache, err := client.Watch(ctx)
-	if err != nil {
-		return err
-	}
-	return tend.Run(ctx, tend.Options{
-		Kubernetes: cache,
-		Store:      client,
-		Events:     events,
-		Peer:       func(pod string) tend.Peer { return peers.Client(pod) },
-		Pod:        client.Names().Pod,
-		Ordinals:   s.replicasLimit,
-		Settings:   planning,
-		Method:     s.transferMethod,
-		Compare:    s.compare,
-		DryRun:     s.dryRun,
-		Leading:    func() bool { return ctx.Err() == nil },
-		Copying:    func() bool { return s.backup.monitor.Busy() || s.volumeSnapshots.jobs.Busy() },
-		Interval:   s.interval,
-		Confirm:    s.confirm,
-		Registerer: registry,
-		Pulse:      pulse,
-		Log:        s.log,
-	})
-}
-
-func (s *settings) planningSettings() (tend.Settings, error) {
-	words := []string{string(plan.None), string(plan.Count), string(plan.Size)}
-	if err := oneOf("strategy", s.strategy, words...); err != nil {
-		return tend.Settings{}, err
-	}
-	quotas, err := s.parseQuotas()
-	if err != nil {
-		return tend.Settings{}, err
-	}
-	return tend.Settings{
-		Quotas:             quotas,
-		Strategy:           plan.Strategy(s.strategy),
-		Limit:              s.maxConcurrentTransfers,
-		ReplaceLostVolumes: s.replaceLostVolumes,
-		DeleteClaims:       s.deleteClaims,
-		LostNodeAfter:      s.lostNodeAfter,
-		Grow:               s.grow,
-		ResizeRestartAfter: s.resizeRestartAfter,
-		Untouched:          s.untouched,
-		DropSurplus:        s.dropSurplus,
-	}, nil
-}
-
-// parseQuotas returns nil if tend is to leave the quotas to people.
-func (s *settings) parseQuotas() (*clusterapi.Quotas, error) {
-	if s.quotas == "" {
-		return nil, nil
-	}
-	quotas := &clusterapi.Quotas{}
-	decoder := json.NewDecoder(strings.NewReader(s.quotas))
-	decoder.DisallowUnknownFields() // the server would ignore them
-	if err := decoder.Decode(quotas); err != nil {
-		return nil, commandline.Usage("--quotas (%s): %q: %s", variable("quotas"), s.quotas, err)
-	}
-	return quotas, nil
 }

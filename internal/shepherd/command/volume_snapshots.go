@@ -8,9 +8,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/spf13/cobra"
-
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
@@ -20,50 +17,36 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 )
 
-// volumeSnapshotSettings are those that the Job, tend and status share.
-type volumeSnapshotSettings struct {
-	// object names the Lease and the ConfigMap of the Job. It is empty if the release takes no volume snapshots.
-	object string
-	rpo    time.Duration
-	jobs   job.Tracker
+func (f *flags) volumeSnapshotObject(p *string) {
+	f.StringVar(p, "volume-snapshot-object", "", "name of the Lease that admits one Job for volume snapshots at a time, and of the ConfigMap with its reports")
 }
 
-func (f *flags) volumeSnapshotObject() {
-	f.StringVar(&f.settings.volumeSnapshots.object, "volume-snapshot-object", "", "name of the Lease that admits one Job for volume snapshots at a time, and of the ConfigMap with its reports")
+// snapshotSourceFlags say whose volume snapshots a command is about.
+type snapshotSourceFlags struct{ releaseFlags }
+
+func (o *snapshotSourceFlags) addFlags(f *flags) {
+	f.must(&o.namespace, "namespace", "namespace of the volume snapshots")
+	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet whose volumes they are from")
 }
 
-func (f *flags) volumeSnapshotMonitoring() {
-	f.volumeSnapshotObject()
-	f.duration(&f.settings.volumeSnapshots.rpo, "volume-snapshot-rpo", defaultRPO, "for alerts: how old the newest set of volume snapshots may be")
-}
-
-// snapshotSource defines whose volume snapshots a command is about.
-func (f *flags) snapshotSource() {
-	f.must(&f.settings.namespace, "namespace", "namespace of the volume snapshots")
-	f.must(&f.settings.statefulSet, "statefulset", "name of the StatefulSet whose volumes they are from")
-}
-
-func (s *settings) snapshotClient() (c volumesnapshot.Client, err error) {
-	c.Names = s.names()
-	c.Core, c.Snapshots, err = s.process.ConnectSnapshots()
+func (s *session) snapshotClient(names kube.Names) (c volumesnapshot.Client, err error) {
+	c.Names = names
+	c.Core, c.Snapshots, err = s.ConnectSnapshots()
 	return c, err
 }
 
-func volumeSnapshotsCommand(b builder) *cobra.Command {
-	define := func(f *flags) {
-		f.snapshotSource()
-		f.output()
-	}
-	cmd := b.command("volume-snapshots", "List the sets of volume snapshots", commandline.Arguments(0, 0), define, runVolumeSnapshots)
-	cmd.AddCommand(takeSnapshotsCommand(b), pruneSnapshotsCommand(b), restoreSnapshotsCommand(b), reclaimVolumesCommand(b))
-	return cmd
+type volumeSnapshotsOptions struct {
+	snapshotSourceFlags
+	outputFlags
 }
 
-func runVolumeSnapshots(ctx context.Context, s *settings, _ []string) error {
-	if err := oneOf("output", s.output, "text", "json"); err != nil {
-		return err
-	}
-	client, err := s.snapshotClient()
+func (o *volumeSnapshotsOptions) addFlags(f *flags) {
+	o.snapshotSourceFlags.addFlags(f)
+	o.outputFlags.addFlags(f)
+}
+
+func (o *volumeSnapshotsOptions) run(ctx context.Context, s *session, _ []string) error {
+	client, err := s.snapshotClient(o.names())
 	if err != nil {
 		return err
 	}
@@ -74,7 +57,7 @@ func runVolumeSnapshots(ctx context.Context, s *settings, _ []string) error {
 	if err := client.MarkOrphans(ctx, sets); err != nil {
 		s.log.Warn(err.Error())
 	}
-	return s.show(setList(sets))
+	return o.show(s, setList(sets))
 }
 
 type setList volumesnapshot.Sets
@@ -103,141 +86,106 @@ func (l setList) Text() string {
 	return text.String()
 }
 
-// pruningSnapshots defines the flags of the Job.
-func (f *flags) pruningSnapshots(o *volumesnapshot.PruneOptions) {
-	f.volumeSnapshotObject()
-	f.StringVar(&f.settings.pod, "pod", "", "name of the pod that this runs in")
-	f.retention(&o.Policy, "set")
+// snapshotJobFlags are those of the Job for volume snapshots.
+type snapshotJobFlags struct {
+	snapshotObject, pod string
+	pruning             volumesnapshot.PruneOptions
 }
 
-func takeSnapshotsCommand(b builder) *cobra.Command {
-	var take volumesnapshot.TakeOptions
-	var prune volumesnapshot.PruneOptions
-	var schedule string
-	var readyWithin time.Duration
-	define := func(f *flags) {
-		f.cluster()
-		f.kubernetes()
-		f.pruningSnapshots(&prune)
-		f.StringVar(&take.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
-		f.duration(&take.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
-		f.StringVar(&schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
-		f.duration(&readyWithin, "ready-within", 0, "time after which a set that is not ready to use is given up; 0: shortly before the next run of --schedule")
-	}
-	run := func(ctx context.Context, s *settings, _ []string) error {
-		interval, err := volumesnapshot.BeforeNextRun(schedule, time.Now())
-		if err != nil {
-			return commandline.UsageError{Err: err}
-		}
-		take.ReadyBy = time.Now().Add(cmp.Or(readyWithin, interval))
-		err = s.runner(s.volumeSnapshots.object, volumesnapshot.OperationTake, "volumes").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
-			return takeSnapshots(ctx, s, take, progress)
-		})
-		if err != nil {
-			return err
-		}
-		return pruneSnapshots(ctx, s, prune)
-	}
-	return b.command("take", "Take a set of volume snapshots of all peers, and then prune", commandline.Arguments(0, 0), define, run)
+func (o *snapshotJobFlags) addFlags(f *flags) {
+	f.volumeSnapshotObject(&o.snapshotObject)
+	f.StringVar(&o.pod, "pod", "", "name of the pod that this runs in")
+	f.retention(&o.pruning.Policy, "set")
 }
 
-func takeSnapshots(ctx context.Context, s *settings, o volumesnapshot.TakeOptions, progress *backup.Progress) (string, error) {
-	client, err := s.snapshotClient()
+func (o *snapshotJobFlags) runner(s *session, names kube.Names, name, unit string) job.Runner {
+	return s.runner(job.Runner{Name: name, Unit: unit, Object: o.snapshotObject, Pod: o.pod, Release: names, DryRun: o.pruning.DryRun})
+}
+
+func (o *snapshotJobFlags) prune(ctx context.Context, s *session, names kube.Names) error {
+	return o.runner(s, names, volumesnapshot.OperationPrune, "sets").Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
+		client, err := s.snapshotClient(names)
+		if err != nil {
+			return "", err
+		}
+		kept, deleted, err := client.Prune(ctx, o.pruning)
+		return fmt.Sprintf("kept %d sets, and %s %d %v", kept, pruneVerb(o.pruning.DryRun), len(deleted), deleted), err
+	})
+}
+
+type takeSnapshotsOptions struct {
+	clusterFlags
+	snapshotJobFlags
+	config      volumesnapshot.TakeOptions
+	schedule    string
+	readyWithin time.Duration
+}
+
+func (o *takeSnapshotsOptions) addFlags(f *flags) {
+	o.clusterFlags.addFlags(f)
+	o.snapshotJobFlags.addFlags(f)
+	f.StringVar(&o.config.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
+	f.duration(&o.config.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
+	f.StringVar(&o.schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
+	f.duration(&o.readyWithin, "ready-within", 0, "time after which a set that is not ready to use is given up; 0: shortly before the next run of --schedule")
+}
+
+func (o *takeSnapshotsOptions) run(ctx context.Context, s *session, _ []string) error {
+	interval, err := volumesnapshot.BeforeNextRun(o.schedule, time.Now())
+	if err != nil {
+		return commandline.UsageError{Err: err}
+	}
+	o.config.ReadyBy = time.Now().Add(cmp.Or(o.readyWithin, interval))
+	err = o.runner(s, o.names(), volumesnapshot.OperationTake, "volumes").Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return o.take(ctx, s, progress)
+	})
+	if err != nil {
+		return err
+	}
+	return o.prune(ctx, s, o.names())
+}
+
+func (o *takeSnapshotsOptions) take(ctx context.Context, s *session, progress *backup.Progress) (string, error) {
+	client, err := s.snapshotClient(o.names())
 	if err != nil {
 		return "", err
 	}
-	peers, err := s.peers("")
+	peers, err := o.connect(s)
 	if err != nil {
 		return "", err
 	}
-	o.Log = s.log
-	o.Look = func(ctx context.Context, pods int) topology.Picture {
-		picture, _ := topology.Observe(ctx, peers.Targets(pods, client.Names.Pod), connect.ObserveTimeout)
-		return picture
+	o.config.Log = s.log
+	o.config.Look = func(ctx context.Context, pods int) topology.Picture {
+		state, _ := topology.Observe(ctx, peers.Targets(pods, client.Names.Pod), connect.ObserveTimeout)
+		return state
 	}
-	o.Sync = peers.SyncVolume
-	o.Progress = func(done, all int) {
+	o.config.Sync = peers.SyncVolume
+	o.config.Progress = func(done, all int) {
 		progress.Shards.Store(int64(all))
 		progress.Done.Store(int64(done))
 	}
-	set, err := client.Take(ctx, o)
+	set, err := client.Take(ctx, o.config)
 	if err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("set %s is complete: %d volumes with about %d points, cut within %s", set.ID, len(set.Peers), set.Points, set.Ended.Sub(set.Started).Round(time.Second)), nil
 }
 
-func pruneSnapshotsCommand(b builder) *cobra.Command {
-	var o volumesnapshot.PruneOptions
-	define := func(f *flags) {
-		f.snapshotSource()
-		f.pruningSnapshots(&o)
-		f.StringVar(&o.AcceptShrink, "accept-shrink", "", "ID of a set that rightly has much less data than those before it")
-		f.BoolVar(&f.settings.dryRun, "dry-run", false, "show what would be deleted")
-	}
-	run := func(ctx context.Context, s *settings, _ []string) error {
-		if s.volumeSnapshots.object == "" && !s.dryRun {
-			return commandline.Usage("run this in a Job from the CronJob, which has the retention of the release (docs/operations/snapshots.md)")
-		}
-		return pruneSnapshots(ctx, s, o)
-	}
-	return b.command("prune", "Delete the sets that have expired", commandline.Arguments(0, 0), define, run)
+type pruneSnapshotsOptions struct {
+	snapshotSourceFlags
+	snapshotJobFlags
 }
 
-func pruneSnapshots(ctx context.Context, s *settings, o volumesnapshot.PruneOptions) error {
-	return s.runner(s.volumeSnapshots.object, volumesnapshot.OperationPrune, "sets").Run(ctx, func(ctx context.Context, _ *backup.Progress) (string, error) {
-		client, err := s.snapshotClient()
-		if err != nil {
-			return "", err
-		}
-		o.DryRun = s.dryRun
-		kept, deleted, err := client.Prune(ctx, o)
-		return fmt.Sprintf("kept %d sets, and %s %d %v", kept, s.deleted(), len(deleted), deleted), err
-	})
+func (o *pruneSnapshotsOptions) addFlags(f *flags) {
+	o.snapshotSourceFlags.addFlags(f)
+	o.snapshotJobFlags.addFlags(f)
+	f.StringVar(&o.pruning.AcceptShrink, "accept-shrink", "", "ID of a set that rightly has much less data than those before it")
+	f.BoolVar(&o.pruning.DryRun, "dry-run", false, "show what would be deleted")
 }
 
-func (s *settings) monitorVolumeSnapshots(ctx context.Context, client *kube.Client, registerer prometheus.Registerer) error {
-	snapshots, err := s.snapshotClient()
-	if err != nil {
-		return err
+func (o *pruneSnapshotsOptions) run(ctx context.Context, s *session, _ []string) error {
+	if o.snapshotObject == "" && !o.pruning.DryRun {
+		return commandline.Usage("run this in a Job from the CronJob, which has the retention of the release (docs/operations/snapshots.md)")
 	}
-	jobs := &s.volumeSnapshots.jobs
-	jobs.Interval, jobs.Log = s.backup.monitor.Interval, s.log
-	jobs.Reports = func(ctx context.Context) (map[string]string, error) {
-		return client.ConfigMap(ctx, s.volumeSnapshots.object)
-	}
-	return snapshots.Monitor(ctx, jobs, s.volumeSnapshots.rpo, registerer)
-}
-
-// volumeSnapshotStatus returns the line of the status about volume snapshots; "" if the release takes none.
-func (s *settings) volumeSnapshotStatus(ctx context.Context, client *kube.Client) string {
-	if s.volumeSnapshots.object == "" {
-		return ""
-	}
-	const title = "volume snapshots: "
-	snapshots, err := s.snapshotClient()
-	if err != nil {
-		return title + err.Error()
-	}
-	sets, err := snapshots.List(ctx)
-	if err != nil {
-		return title + err.Error()
-	}
-	text := title + "no complete set"
-	if newest, found := sets.Newest(); found {
-		text = fmt.Sprintf("%s%d complete, the newest is %s, %s old", title, sets.Usable(), newest.ID, age(newest.Created))
-	}
-	reports, err := client.ConfigMap(ctx, s.volumeSnapshots.object)
-	if err != nil {
-		return text + "; " + err.Error()
-	}
-	if taking := job.Read(reports, volumesnapshot.OperationTake); taking.Running {
-		text += "; a set is being taken: " + taking.Progress("volumes")
-	}
-	for _, operation := range []string{volumesnapshot.OperationTake, volumesnapshot.OperationPrune} {
-		if failure := job.Read(reports, operation).Error; failure != "" {
-			text += "; the last Job failed: " + strings.Map(visible, failure)
-		}
-	}
-	return text
+	return o.prune(ctx, s, o.names())
 }

@@ -13,7 +13,8 @@ import (
 // BackupMonitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
 type BackupMonitor struct {
 	Tracker
-	List func(context.Context) (catalog.Backups, error)
+	Registerer prometheus.Registerer
+	List       func(context.Context) (catalog.Backups, error)
 	// Objectives are what the alerts compare with. A zero one is not exported, so its alert never fires.
 	RPO, RTO, VerifyWithin time.Duration
 }
@@ -38,8 +39,8 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 }
 
 // Run monitors until the context ends.
-func (m *BackupMonitor) Run(ctx context.Context, registerer prometheus.Registerer) error {
-	gauges := newMetrics(registerer)
+func (m *BackupMonitor) Run(ctx context.Context) error {
+	gauges := newMetrics(m.Registerer)
 	for name, objective := range map[string]time.Duration{"rpo": m.RPO, "rto": m.RTO, "verify": m.VerifyWithin} {
 		if objective > 0 {
 			gauges.objective.WithLabelValues(name).Set(objective.Seconds())

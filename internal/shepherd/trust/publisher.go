@@ -43,16 +43,17 @@ type Publisher struct {
 	Entries                 Entries
 	Settings                Settings
 	// Event records an Event about the release.
-	Event func(ctx context.Context, warning bool, reason, message string) error
-	Log   *slog.Logger
+	Event      func(ctx context.Context, warning bool, reason, message string) error
+	Registerer prometheus.Registerer
+	Log        *slog.Logger
 }
 
 // Run publishes until the context ends.
-func (p Publisher) Run(ctx context.Context, registerer prometheus.Registerer) error {
+func (p Publisher) Run(ctx context.Context) error {
 	pending := prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "shepherd_certificate_pending", Help: "1 while the certificate or the authorities of the pods differ from those of the issuer.",
 	})
-	registerer.MustRegister(pending)
+	p.Registerer.MustRegister(pending)
 	for said := ""; ; {
 		step, why, err := p.Publish(ctx, time.Now())
 		if err != nil {

@@ -15,14 +15,26 @@ const (
 	OperationPrune = "volumeSnapshotPrune"
 )
 
-// Monitor exports the state of the sets until the context ends. It lists them itself, so a deleted CronJob is noticed too.
-// rpo is how old the newest set may be.
-func (c Client) Monitor(ctx context.Context, jobs *job.Tracker, rpo time.Duration, registerer prometheus.Registerer) error {
-	gauge := job.Gauges(registerer)
-	gauge("shepherd_volume_snapshot_objective_seconds", "How old the newest set of volume snapshots may be.").WithLabelValues().Set(rpo.Seconds())
+// Monitor exports the state of the sets. It lists them itself, so a deleted CronJob is noticed too.
+type Monitor struct {
+	job.Tracker
+	Connect    func() (Client, error)
+	Registerer prometheus.Registerer
+	// RPO is how old the newest set may be.
+	RPO time.Duration
+}
+
+// Run monitors until the context ends.
+func (m *Monitor) Run(ctx context.Context) error {
+	c, err := m.Connect()
+	if err != nil {
+		return err
+	}
+	gauge := job.Gauges(m.Registerer)
+	gauge("shepherd_volume_snapshot_objective_seconds", "How old the newest set of volume snapshots may be.").WithLabelValues().Set(m.RPO.Seconds())
 	usable := gauge("shepherd_volume_snapshot_sets", "Sets of volume snapshots that can be restored.")
 	newest := gauge("shepherd_volume_snapshot_newest_timestamp_seconds", "Start of the newest set that can be restored; 0 if there is none.")
-	return jobs.Follow(ctx, job.Following{
+	return m.Follow(ctx, job.Following{
 		Operations: []string{OperationTake, OperationPrune},
 		// The Job counts volumes only after the cut. Shards may move while the driver uploads.
 		Copying: func(data map[string]string) bool {

@@ -167,10 +167,11 @@ func TestBalancingResumesAfterTheCut(t *testing.T) {
 		inBubble(t, fmt.Sprint(paused), func(t *testing.T, w *fixture) {
 			data := map[string]string{}
 			job.Report{At: time.Now(), Running: true, Shards: volumes}.Write(data, OperationTake)
-			jobs := &job.Tracker{Interval: time.Hour, Reports: func(context.Context) (map[string]string, error) { return data, nil }}
-			go func() { _ = w.Monitor(t.Context(), jobs, time.Hour, prometheus.NewRegistry()) }()
+			m := &Monitor{Connect: func() (Client, error) { return w.Client, nil }, Registerer: prometheus.NewRegistry(), RPO: time.Hour}
+			m.Interval, m.Reports = time.Hour, func(context.Context) (map[string]string, error) { return data, nil }
+			go func() { _ = m.Run(t.Context()) }()
 			synctest.Wait()
-			assert.Equal(t, paused, jobs.Busy())
+			assert.Equal(t, paused, m.Busy())
 		})
 	}
 }

@@ -1,0 +1,55 @@
+package command
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+)
+
+// outputFlags select the format of the result.
+type outputFlags struct{ output string }
+
+func (o *outputFlags) addFlags(f *flags) {
+	f.StringVarP(&o.output, "output", "o", "text", "text or json")
+	f.restrict("output", "text", "json")
+}
+
+func (o *outputFlags) show(s *session, value interface{ Text() string }) error {
+	if o.output == "json" {
+		return writeJSON(s.Out, value)
+	}
+	return s.printf("%s", value.Text())
+}
+
+func writeJSON(out io.Writer, value any) error {
+	encoder := json.NewEncoder(out)
+	encoder.SetIndent("", "  ")
+	if err := encoder.Encode(value); err != nil {
+		return fmt.Errorf("writing the answer: %w", err)
+	}
+	return nil
+}
+
+func (s *session) printf(format string, args ...any) error {
+	if _, err := fmt.Fprintf(s.Out, format, args...); err != nil {
+		return fmt.Errorf("writing the answer: %w", err)
+	}
+	return nil
+}
+
+// answer reads the reply to a question. The end of the input counts as no.
+func (s *session) answer() string {
+	line, _ := bufio.NewReader(s.In).ReadString('\n')
+	return strings.TrimSpace(line)
+}
+
+// visible replaces what a terminal would obey: much of an audit record was sent by clients, also by those that were refused.
+func visible(r rune) rune {
+	if unicode.IsPrint(r) {
+		return r
+	}
+	return '?'
+}
