@@ -40,30 +40,29 @@ func smokeTest(ctx context.Context, cluster *connect.Cluster, host string) []fin
 }
 
 func writeAndSearch(ctx context.Context, cluster *connect.Cluster, host string) (found finding) {
-	r := rest{cluster: cluster, host: host}
-	path := "/collections/shepherd-check-" + strings.ToLower(rand.Text())
+	collection := cluster.URL(host) + "/collections/shepherd-check-" + strings.ToLower(rand.Text())
 	failed := func(act string, err error) finding {
 		return finding{false, fmt.Sprintf("%s at %s: %v", act, host, err)}
 	}
 
 	// From here on the collection may exist, whatever the server answers.
 	defer func() {
-		if _, err := r.call(context.WithoutCancel(ctx), http.MethodDelete, path, nil); err != nil && found.ok {
+		if _, err := call(context.WithoutCancel(ctx), cluster, http.MethodDelete, collection, nil); err != nil && found.ok {
 			found = failed("deleting the temporary collection", err)
 		}
 	}()
-	_, err := r.call(ctx, http.MethodPut, path, map[string]any{"vectors": map[string]any{"size": 4, "distance": "Dot"}})
+	_, err := call(ctx, cluster, http.MethodPut, collection, map[string]any{"vectors": map[string]any{"size": 4, "distance": "Dot"}})
 	if err != nil {
 		return failed("creating a temporary collection", err)
 	}
-	_, err = r.call(ctx, http.MethodPut, path+"/points?wait=true", map[string]any{"points": []any{
+	_, err = call(ctx, cluster, http.MethodPut, collection+"/points?wait=true", map[string]any{"points": []any{
 		map[string]any{"id": 1, "vector": []int{1, 0, 0, 0}, "payload": map[string]any{"city": "Berlin"}},
 		map[string]any{"id": 2, "vector": []int{0, 1, 0, 0}, "payload": map[string]any{"city": "London"}},
 	}})
 	if err != nil {
 		return failed("writing points", err)
 	}
-	body, err := r.call(ctx, http.MethodPost, path+"/points/query", map[string]any{"query": []int{0, 1, 0, 0}, "limit": 1, "with_payload": true})
+	body, err := call(ctx, cluster, http.MethodPost, collection+"/points/query", map[string]any{"query": []int{0, 1, 0, 0}, "limit": 1, "with_payload": true})
 	if err != nil {
 		return failed("searching", err)
 	}
@@ -85,25 +84,20 @@ func writeAndSearch(ctx context.Context, cluster *connect.Cluster, host string) 
 	return finding{true, fmt.Sprintf("wrote two points at %s and found the nearest one", host)}
 }
 
-// rest sends requests that the client of the cluster API does not have.
-type rest struct {
-	cluster *connect.Cluster
-	host    string
-}
-
-func (r rest) call(ctx context.Context, method, path string, body any) ([]byte, error) {
+// call sends a request that the client of the cluster API does not have.
+func call(ctx context.Context, cluster *connect.Cluster, method, url string, body any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	encoded, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, method, r.cluster.URL(r.host)+path, bytes.NewReader(encoded))
+	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(encoded))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	response, err := r.cluster.HTTP.Do(request)
+	response, err := cluster.HTTP.Do(request)
 	if err != nil {
 		return nil, err
 	}

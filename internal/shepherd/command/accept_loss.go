@@ -19,7 +19,7 @@ type acceptLossOptions struct {
 }
 
 func (o *acceptLossOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
+	f.include(&o.observeFlags)
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -22,8 +21,7 @@ type auditOptions struct {
 }
 
 func (o *auditOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
-	o.outputFlags.addFlags(f)
+	f.include(&o.observeFlags, &o.outputFlags)
 	f.StringVar(&o.request, "request", "", "id of a request (x-request-id), which clients, the proxy and shepherd give theirs")
 	f.StringVar(&o.collection, "collection", "", "name of a collection")
 	f.duration(&o.since, "since", 24*time.Hour, "how far to look back")
@@ -64,8 +62,7 @@ func (r auditRecords) Text() string {
 		return "There is no such entry.\n"
 	}
 	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "TIME\tMETHOD\tCOLLECTION\tCLIENT\tRESULT\tREQUEST")
+	table := newTable(&text, "TIME\tMETHOD\tCOLLECTION\tCLIENT\tRESULT\tREQUEST")
 	for _, record := range r {
 		client := strings.TrimSpace(record.Subject + " " + record.Remote)
 		result := record.Result

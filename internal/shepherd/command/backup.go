@@ -1,14 +1,19 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
+
+	humanduration "k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
@@ -24,8 +29,7 @@ type backupOptions struct {
 }
 
 func (o *backupOptions) addFlags(f *flags) {
-	o.backupJobFlags.addFlags(f)
-	o.copyFlags.addFlags(f)
+	f.include(&o.backupJobFlags, &o.copyFlags)
 	o.addTakeOver(f)
 	f.StringSliceVar((*[]string)(&o.take.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
 	f.Uint8Var(&o.partialExit, "partial-exit-code", 1, "exit code, above 0, of a backup that lacks collections which could not be copied")
@@ -72,3 +76,68 @@ func (o *backupOptions) backUp(ctx context.Context, s *session, progress *backup
 	return fmt.Sprintf("backup %s is complete: %d collections, %d shards, %d points, %s in %s",
 		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second)) + withNotes(caveat(sum.Summary), sum.Notes), nil
 }
+
+type backupsOptions struct {
+	storeFlags
+	outputFlags
+}
+
+func (o *backupsOptions) addFlags(f *flags) {
+	f.include(&o.storeFlags, &o.outputFlags)
+}
+
+func (o *backupsOptions) run(ctx context.Context, s *session, _ []string) error {
+	list, err := o.listBackups(ctx, s)
+	if err != nil {
+		return err
+	}
+	return o.show(s, append(backupList{}, list...))
+}
+
+type backupList catalog.Backups
+
+// Text returns a table, and below it the problems.
+func (l backupList) Text() string {
+	if len(l) == 0 {
+		return "There is no backup.\n"
+	}
+	var text, problems strings.Builder
+	table := newTable(&text, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED\tCLUSTER")
+	for _, b := range l {
+		verified := "no"
+		switch {
+		case b.Problem() != "":
+			verified = "FAILED"
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Problem()))
+		case b.Verified():
+			verified = fmt.Sprintf("yes, in %.0f s", b.Verification.Seconds)
+		case b.Verification != nil:
+			verified = "inconclusive"
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
+		}
+		if b.Failed > 0 {
+			fmt.Fprintf(&problems, "%s: it is partial, and lacks %d collections\n", b.ID, b.Failed)
+		}
+		if b.Caveat() != "" {
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"))
+	}
+	_ = table.Flush()
+	return text.String() + problems.String()
+}
+
+// caveat returns the end of a sentence about a backup that may hold deleted points, or "".
+func caveat(s catalog.Summary) string {
+	if s.Caveat() == "" {
+		return ""
+	}
+	return "; " + s.Caveat()
+}
+
+// withNotes appends notes to the result of an operation.
+func withNotes(result string, notes []string) string {
+	return strings.Map(visible, strings.Join(append([]string{result}, notes...), "; "))
+}
+
+func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }

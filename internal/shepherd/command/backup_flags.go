@@ -79,7 +79,7 @@ type backupFlags struct {
 }
 
 func (o *backupFlags) addFlags(f *flags) {
-	o.storeFlags.addFlags(f)
+	f.include(&o.storeFlags)
 	f.StringVar(&o.backupObject, "backup-object", "", "name of the Lease that admits one backup, restore or prune at a time, and of the ConfigMap with their reports")
 }
 
@@ -134,7 +134,7 @@ type backupJobFlags struct {
 
 func (o *backupJobFlags) addFlags(f *flags) {
 	f.memoryLimit()
-	o.backupFlags.addFlags(f)
+	f.include(&o.backupFlags)
 	f.StringVar(&o.namespace, "namespace", "", "namespace of the release")
 	f.StringVar(&o.statefulSet, "statefulset", "", "name of the StatefulSet")
 	f.StringVar(&o.pod, "pod", "", "name of the pod that this runs in")
@@ -157,7 +157,7 @@ type serverFlags struct {
 }
 
 func (o *serverFlags) addFlags(f *flags) {
-	o.accessFlags.addFlags(f)
+	f.include(&o.accessFlags)
 	f.StringVar(&o.access.Domain, "domain", "", "domain of the pods: POD.DOMAIN is the host name of a pod")
 	f.StringSliceVar(&o.urls, "url", nil, "REST address of each peer, instead of --statefulset and --domain")
 }
@@ -201,7 +201,7 @@ type copyFlags struct {
 }
 
 func (o *copyFlags) addFlags(f *flags) {
-	o.serverFlags.addFlags(f)
+	f.include(&o.serverFlags)
 	f.IntVar(&o.parallel, "parallel", 2, "number of shards that are copied at the same time")
 	f.Var((*size)(&o.maxRate), "max-rate", "bytes of snapshots a second, such as 50Mi; 0: unlimited")
 	f.duration(&o.patience, "patience", 10*time.Minute, "how long a failing shard is tried again")

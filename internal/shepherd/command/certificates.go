@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/authority"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/trust"
 )
 
@@ -20,10 +22,9 @@ type certificatesOptions struct {
 }
 
 func (o *certificatesOptions) addFlags(f *flags) {
-	o.releaseFlags.addFlags(f)
+	f.include(&o.releaseFlags, &o.outputFlags)
 	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
 	f.trustConfigMap(&o.trustConfigMap)
-	o.outputFlags.addFlags(f)
 }
 
 func (o *certificatesOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -71,8 +72,7 @@ func (l podCertificates) Text() string {
 	if len(l.Pods) == 0 {
 		return cmp.Or(problems.String(), "The servers have no certificates: tls.mode is none, or they have just started.\n")
 	}
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "POD\tPORT\tEXPIRES\tSERIAL\tISSUER\tRENEWED")
+	table := newTable(&text, "POD\tPORT\tEXPIRES\tSERIAL\tISSUER\tRENEWED")
 	for _, pod := range l.Pods {
 		for _, port := range pod.Ports {
 			renewed := "-"
@@ -90,4 +90,99 @@ func (l podCertificates) Text() string {
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()
+}
+
+// caFlags configure shepherd's own CA.
+type caFlags struct{ ca authority.Keeper }
+
+func (o *caFlags) addFlags(f *flags) {
+	f.StringVar(&o.ca.Authority, "authority-secret", "", "Secret with shepherd's certificate authority; without it, shepherd issues no certificates")
+	f.StringVar(&o.ca.Servers, "tls-secret", "", "Secret with the certificate of the servers")
+	f.StringSliceVar(&o.ca.Settings.Names, "tls-names", nil, "DNS names of the certificate")
+	f.duration(&o.ca.Settings.Lifetime, "tls-lifetime", 90*24*time.Hour, "how long a certificate is valid")
+	f.duration(&o.ca.Settings.RenewBefore, "tls-renew-before", 30*24*time.Hour, "how long before its end a certificate is renewed")
+}
+
+// keeper returns what creates and renews the certificates.
+func (o *caFlags) keeper(s *session, client *kube.Client) authority.Keeper {
+	k := o.ca
+	k.Kubernetes, k.Cluster, k.Log = client, client.Names().StatefulSet, s.log
+	return k
+}
+
+func (f *flags) trustConfigMap(p *string) {
+	f.StringVar(p, "trust-configmap", "", "ConfigMap with the authorities for clients")
+}
+
+func (f *flags) publisher(p *trust.Publisher) {
+	f.trustConfigMap(&p.ConfigMap)
+	f.StringVar(&p.Source, "issuer-secret", "", "Secret of an external issuer, which --tls-secret follows step by step")
+	f.StringVar(&p.Entries.Chain, "tls-cert-entry", "tls.crt", "entry of both Secrets with the certificate chain")
+	f.StringVar(&p.Entries.Key, "tls-key-entry", "tls.key", "entry with the private key")
+	f.StringVar(&p.Entries.Authorities, "tls-ca-entry", "ca.crt", "entry with the authorities")
+	f.BoolVar(&p.Settings.Peers, "tls-peers", false, "peers use TLS between each other")
+	f.duration(&p.Settings.ClientDelay, "tls-client-delay", 10*time.Minute, "time that clients have to read a new authority before a server uses it")
+}
+
+type generateCertificateOptions struct {
+	releaseFlags
+	caFlags
+}
+
+func (o *generateCertificateOptions) addFlags(f *flags) {
+	f.must(&o.namespace, "namespace", "namespace of the Secrets")
+	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet, which the certificates contain")
+	f.include(&o.caFlags)
+	for _, name := range []string{"authority-secret", "tls-secret", "tls-names"} {
+		f.Require(name)
+	}
+}
+
+func (o *generateCertificateOptions) run(ctx context.Context, s *session, _ []string) error {
+	client, err := o.kube(s)
+	if err != nil {
+		return err
+	}
+	created, err := o.keeper(s, client).Create(ctx)
+	if err != nil {
+		return err
+	}
+	said := "secrets %s and %s already exist and were not changed\n"
+	if created {
+		said = "secrets %s and %s created\n"
+	}
+	_, err = fmt.Fprintf(s.Out, said, o.ca.Authority, o.ca.Servers)
+	return err
+}
+
+type rotateCertificatesOptions struct {
+	releaseFlags
+	caFlags
+	rotation authority.Rotation
+	now      bool
+}
+
+func (o *rotateCertificatesOptions) addFlags(f *flags) {
+	f.include(&o.releaseFlags, &o.caFlags)
+	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
+	f.BoolVar(&o.rotation.Authority, "authority", false, "also replace the authority; clients have a week to read the new one")
+	f.BoolVar(&o.now, "now", false, "replace the authority, and stop trusting the old one as soon as all servers use the new one: for a key that leaked")
+}
+
+func (o *rotateCertificatesOptions) run(ctx context.Context, s *session, _ []string) error {
+	if o.ca.Authority == "" {
+		return commandline.Usage("shepherd does not issue the certificates of this release (tls.issuer); replace them at their issuer")
+	}
+	if o.now {
+		o.rotation = authority.Rotation{Authority: true, Forget: true}
+	}
+	client, err := o.kube(s)
+	if err != nil {
+		return err
+	}
+	if err := o.keeper(s, client).Rotate(ctx, o.rotation); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(s.Out, "secret %s has a new certificate; the servers restart one by one to use it: see shepherd certificates\n", o.ca.Servers)
+	return err
 }

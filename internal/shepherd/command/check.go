@@ -21,8 +21,7 @@ type checkOptions struct {
 
 func (o *checkOptions) addFlags(f *flags) {
 	o.namespaceOptional = true
-	o.observeFlags.addFlags(f)
-	o.backupFlags.addFlags(f)
+	f.include(&o.observeFlags, &o.backupFlags)
 	o.addTakeOver(f)
 	f.duration(&o.rpo, "rpo", defaultRPO, "with --upgrade: how old the newest verified backup may be")
 	o.addLease(f)

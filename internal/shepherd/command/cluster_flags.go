@@ -104,6 +104,5 @@ type clusterFlags struct {
 func (o *clusterFlags) addFlags(f *flags) {
 	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
 	f.must(&o.access.Domain, "domain", "domain of the pods: POD.DOMAIN is the host name of a pod")
-	o.accessFlags.addFlags(f)
-	o.releaseFlags.addFlags(f)
+	f.include(&o.accessFlags, &o.releaseFlags)
 }

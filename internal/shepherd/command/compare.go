@@ -21,7 +21,7 @@ type replicaFlags struct {
 }
 
 func (o *replicaFlags) addFlags(f *flags) {
-	o.serverFlags.addFlags(f)
+	f.include(&o.serverFlags)
 	f.StringVar(&o.statefulSet, "statefulset", "", "name of the StatefulSet")
 }
 
@@ -31,8 +31,7 @@ type compareOptions struct {
 }
 
 func (o *compareOptions) addFlags(f *flags) {
-	o.replicaFlags.addFlags(f)
-	o.outputFlags.addFlags(f)
+	f.include(&o.replicaFlags, &o.outputFlags)
 }
 
 // comparedShard is an element of the output of compare.

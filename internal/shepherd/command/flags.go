@@ -22,6 +22,12 @@ type flags struct {
 	choices []func() error
 }
 
+func (f *flags) include(groups ...interface{ addFlags(*flags) }) {
+	for _, group := range groups {
+		group.addFlags(f)
+	}
+}
+
 // restrict makes validate fail unless the flag has one of the words.
 func (f *flags) restrict(name string, words ...string) {
 	f.choices = append(f.choices, func() error { return oneOf(name, f.Lookup(name).Value.String(), words...) })

@@ -24,7 +24,7 @@ type observeFlags struct {
 }
 
 func (o *observeFlags) addFlags(f *flags) {
-	o.clusterFlags.addFlags(f)
+	f.include(&o.clusterFlags)
 	f.StringVar(&o.stateConfigMap, "state-configmap", "", "ConfigMap of the guard and of accept-loss")
 	f.StringVar((*string)(&o.settings.Strategy), "strategy", "count", "what to balance over the peers: count (of replicas), size, or none")
 	f.BoolVar(&o.settings.ReplaceLostVolumes, "replace-lost-volumes", false, "replace peers that have lost their volume")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"text/tabwriter"
 	"unicode"
 )
 
@@ -52,4 +53,10 @@ func visible(r rune) rune {
 		return r
 	}
 	return '?'
+}
+
+func newTable(to *strings.Builder, header string) *tabwriter.Writer {
+	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, header)
+	return table
 }

@@ -14,8 +14,7 @@ type planOptions struct {
 }
 
 func (o *planOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
-	o.outputFlags.addFlags(f)
+	f.include(&o.observeFlags, &o.outputFlags)
 	f.IntVar(&o.replicas, "replicas", -1, "number of pods to plan for")
 }
 

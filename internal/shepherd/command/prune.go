@@ -16,7 +16,7 @@ type pruneOptions struct {
 }
 
 func (o *pruneOptions) addFlags(f *flags) {
-	o.backupJobFlags.addFlags(f)
+	f.include(&o.backupJobFlags)
 	f.retention(&o.config.Policy, "backup")
 	f.StringVar(&o.cluster, "cluster", "", "cluster whose backups to prune (default: that of the release, or else each one separately)")
 	o.addTakeOver(f)

@@ -21,7 +21,7 @@ type recoverMajorityOptions struct {
 }
 
 func (o *recoverMajorityOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
+	f.include(&o.observeFlags)
 	f.StringSliceVar(&o.lostPods, "lost", nil, "pods whose volumes are lost for good although shepherd cannot see that")
 	f.StringVar(&o.confirmed, "confirm", "", "name of the StatefulSet, in place of the question")
 }

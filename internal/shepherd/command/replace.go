@@ -19,7 +19,7 @@ type replaceOptions struct {
 }
 
 func (o *replaceOptions) addFlags(f *flags) {
-	o.requestFlags.addFlags(f)
+	f.include(&o.requestFlags)
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 }
 

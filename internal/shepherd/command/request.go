@@ -16,7 +16,7 @@ type requestFlags struct {
 }
 
 func (o *requestFlags) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
+	f.include(&o.observeFlags)
 	f.BoolVar(&o.cancel, "cancel", false, "cancel the request; the pods that were being drained receive shards again")
 	f.BoolVar(&o.noWait, "no-wait", false, "store the request and do not show its progress")
 	f.duration(&o.interval, "interval", 2*time.Second, "interval between two lines of progress")

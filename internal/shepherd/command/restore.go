@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -25,9 +24,7 @@ type restoreOptions struct {
 }
 
 func (o *restoreOptions) addFlags(f *flags) {
-	o.backupJobFlags.addFlags(f)
-	o.copyFlags.addFlags(f)
-	o.identityFlags.addFlags(f)
+	f.include(&o.backupJobFlags, &o.copyFlags, &o.identityFlags)
 	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
 	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
 	f.StringVar(&o.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
@@ -122,8 +119,7 @@ func (o *restoreOptions) freeSpace(ctx context.Context, s *session) (free []int6
 func planText(p backup.Plan) string {
 	var text strings.Builder
 	text.WriteString(backupList{p.Backup}.Text() + "\n")
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "COLLECTION\tAS\tSHARDS\tDONE\tREPLICAS\tPOINTS\tSIZE")
+	table := newTable(&text, "COLLECTION\tAS\tSHARDS\tDONE\tREPLICAS\tPOINTS\tSIZE")
 	for _, t := range p.Collections {
 		points, bytes := t.Size()
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", strings.Map(visible, t.Name), strings.Map(visible, t.As), len(t.Shards), t.Done(), t.Replicas(), points, backup.Size(bytes))

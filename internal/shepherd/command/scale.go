@@ -143,18 +143,15 @@ func (o *scaleOptions) follow(ctx context.Context, s *session, request tend.Scal
 
 // progress says what is left on the pods that leave, and how long that takes or why it does not move.
 func progress(seen observation, request tend.ScaleRequest) string {
-	var leaving []statusscreen.Peer
+	var parts []string
 	decision := seen.decision()
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, "", seen.snapshot, seen.state, decision)
 	for ordinal := request.To; ordinal < request.From; ordinal++ {
 		i := slices.IndexFunc(status.Peers, func(p statusscreen.Peer) bool { return p.Pod == seen.names.Pod(ordinal) })
 		if i >= 0 {
-			leaving = append(leaving, status.Peers[i])
+			p := status.Peers[i]
+			parts = append(parts, fmt.Sprintf("%s has %d replicas of %s", p.Pod, p.Replicas, statusscreen.Size(max(0, p.Bytes))))
 		}
-	}
-	var parts []string
-	for _, p := range leaving {
-		parts = append(parts, fmt.Sprintf("%s has %d replicas of %s", p.Pod, p.Replicas, statusscreen.Size(max(0, p.Bytes))))
 	}
 	text := strings.Join(parts, ", ")
 	if status.Drain != nil {

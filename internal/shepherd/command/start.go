@@ -14,7 +14,7 @@ type startOptions struct {
 }
 
 func (o *startOptions) addFlags(f *flags) {
-	o.clusterFlags.addFlags(f)
+	f.include(&o.clusterFlags)
 	f.ownPod(&o.config.Pod)
 	f.StringVar(&o.config.PodUID, "pod-uid", "", "UID of the pod: tend ignores what an earlier pod of this name left on the claim")
 	f.StringVar(&o.p2pScheme, "p2p-scheme", "http", "scheme of the addresses that peers use for each other: http or https")

@@ -18,10 +18,9 @@ type statusOptions struct {
 }
 
 func (o *statusOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
+	f.include(&o.observeFlags, &o.outputFlags)
 	o.addLease(f)
 	f.volumeSnapshotObject(&o.snapshotObject)
-	o.outputFlags.addFlags(f)
 }
 
 func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {

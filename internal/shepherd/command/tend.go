@@ -33,7 +33,7 @@ type tendOptions struct {
 }
 
 func (o *tendOptions) addFlags(f *flags) {
-	o.observeFlags.addFlags(f)
+	f.include(&o.observeFlags, &o.caFlags, &o.backupFlags)
 	f.ownPod(&o.pod)
 	f.StringVar(&o.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
 	f.StringVar(&o.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
@@ -45,9 +45,7 @@ func (o *tendOptions) addFlags(f *flags) {
 	f.restrict("transfer-method", "", "stream_records", "snapshot", "wal_delta")
 	f.IntVar(&o.loop.Compare.RequestsPerMinute, "compare-requests-per-minute", 0, "budget of the walk that compares the replicas of all shards; 0: no walk")
 	f.BoolVar(&o.loop.Compare.Repair, "repair-transfers", true, "repair a replica into which a transfer has brought deleted points back")
-	o.caFlags.addFlags(f)
 	f.publisher(&o.publisher)
-	o.backupFlags.addFlags(f)
 	o.addTakeOver(f)
 	f.duration(&o.backups.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups and of the volume snapshots")
 	f.duration(&o.backups.RPO, "rpo", defaultRPO, "for alerts: how old the newest backup may be")

@@ -20,10 +20,8 @@ type verifyOptions struct {
 }
 
 func (o *verifyOptions) addFlags(f *flags) {
-	o.storeFlags.addFlags(f)
+	f.include(&o.storeFlags, &o.copyFlags, &o.identityFlags)
 	f.memoryLimit()
-	o.copyFlags.addFlags(f)
-	o.identityFlags.addFlags(f)
 	f.Require("url") // never the pods of a release
 	f.StringVar(&o.id, "backup", "", "ID of the backup (default: the newest one of each cluster)")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -41,8 +40,7 @@ type volumeSnapshotsOptions struct {
 }
 
 func (o *volumeSnapshotsOptions) addFlags(f *flags) {
-	o.snapshotSourceFlags.addFlags(f)
-	o.outputFlags.addFlags(f)
+	f.include(&o.snapshotSourceFlags, &o.outputFlags)
 }
 
 func (o *volumeSnapshotsOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -68,8 +66,7 @@ func (l setList) Text() string {
 		return "There is no set of volume snapshots.\n"
 	}
 	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "SET\tAGE\tQDRANT\tPEERS\tPOINTS\tSTATE")
+	table := newTable(&text, "SET\tAGE\tQDRANT\tPEERS\tPOINTS\tSTATE")
 	for _, set := range l {
 		state := "unfinished"
 		if set.Complete {
@@ -122,8 +119,7 @@ type takeSnapshotsOptions struct {
 }
 
 func (o *takeSnapshotsOptions) addFlags(f *flags) {
-	o.clusterFlags.addFlags(f)
-	o.snapshotJobFlags.addFlags(f)
+	f.include(&o.clusterFlags, &o.snapshotJobFlags)
 	f.StringVar(&o.config.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
 	f.duration(&o.config.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
 	f.StringVar(&o.schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
@@ -177,8 +173,7 @@ type pruneSnapshotsOptions struct {
 }
 
 func (o *pruneSnapshotsOptions) addFlags(f *flags) {
-	o.snapshotSourceFlags.addFlags(f)
-	o.snapshotJobFlags.addFlags(f)
+	f.include(&o.snapshotSourceFlags, &o.snapshotJobFlags)
 	f.StringVar(&o.pruning.AcceptShrink, "accept-shrink", "", "ID of a set that rightly has much less data than those before it")
 	f.BoolVar(&o.pruning.DryRun, "dry-run", false, "show what would be deleted")
 }

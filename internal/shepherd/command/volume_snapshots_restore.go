@@ -17,7 +17,7 @@ type restoreSnapshotsOptions struct {
 }
 
 func (o *restoreSnapshotsOptions) addFlags(f *flags) {
-	o.snapshotSourceFlags.addFlags(f)
+	f.include(&o.snapshotSourceFlags)
 	f.StringVar(&o.config.To.Namespace, "to-namespace", "", "namespace of the claims (default: that of the snapshots)")
 	f.StringVar(&o.config.Release, "to-release", "", "name of the Helm release that will use the claims (default: the same as before)")
 	f.StringVar(&o.config.To.StatefulSet, "to-statefulset", "", "name of its StatefulSet, if it has nameOverride or fullnameOverride")

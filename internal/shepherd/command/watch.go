@@ -14,7 +14,7 @@ type watchOptions struct {
 }
 
 func (o *watchOptions) addFlags(f *flags) {
-	o.clusterFlags.addFlags(f)
+	f.include(&o.clusterFlags)
 	f.ownPod(&o.config.Pod)
 	f.StringVar(&o.config.PodUID, "pod-uid", "", "UID of the pod: without it, another pod of this name counts as this one")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "directory of the data volume")
