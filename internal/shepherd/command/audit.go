@@ -22,7 +22,7 @@ type auditOptions struct {
 
 func (o *auditOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags, &o.outputFlags)
-	f.StringVar(&o.request, "request", "", "id of a request (x-request-id), which clients, the proxy and shepherd give theirs")
+	f.StringVar(&o.request, "request", "", "request ID (x-request-id), as set by a client, the proxy or shepherd")
 	f.StringVar(&o.collection, "collection", "", "name of a collection")
 	f.duration(&o.since, "since", 24*time.Hour, "how far to look back")
 	f.IntVar(&o.limit, "limit", 100, "number of entries, at most 10000")

@@ -31,16 +31,16 @@ type backupOptions struct {
 func (o *backupOptions) addFlags(f *flags) {
 	f.include(&o.backupJobFlags, &o.copyFlags)
 	o.addTakeOver(f)
-	f.StringSliceVar((*[]string)(&o.take.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
-	f.Uint8Var(&o.partialExit, "partial-exit-code", 1, "exit code, above 0, of a backup that lacks collections which could not be copied")
-	f.StringSliceVar(&o.recipients, "recipients", nil, "public keys of age; each of their identities can read the backup")
+	f.StringSliceVar((*[]string)(&o.take.Exclude), "exclude", nil, "collections to skip; * matches any text")
+	f.Uint8Var(&o.partialExit, "partial-exit-code", 1, "exit code (above 0) if the backup is partial because some collections could not be copied")
+	f.StringSliceVar(&o.recipients, "recipients", nil, "age public keys; each matching identity can decrypt the backup")
 	f.BoolVar(&o.encrypt, "encrypt", true, "encrypt the backup to the recipients")
 	f.BoolVar(&o.compress, "compress", true, "compress the backup with zstd")
 	f.StringVar(&o.signingKeyFile, "signing-key-file", "", "file with the Ed25519 key that signs the manifest")
 	f.StringVar(&o.window, "window", "", "hours in UTC in which the copy of a shard may begin, such as 22:00-06:00")
-	f.duration(&o.take.ResumeWithin, "resume-within", 6*time.Hour, "age up to which an unfinished backup is continued, at most 72h")
+	f.duration(&o.take.ResumeWithin, "resume-within", 6*time.Hour, "maximum age of an unfinished backup to resume, up to 72h")
 	o.store.PartSize = store.DefaultPartSize
-	f.Var((*size)(&o.store.PartSize), "part-size", "least size of the parts of an upload; a shard that needs more than 10,000 gets larger ones")
+	f.Var((*size)(&o.store.PartSize), "part-size", "minimum size of the parts of an upload; a shard that needs more than 10,000 gets larger ones")
 }
 
 func (o *backupOptions) run(ctx context.Context, s *session, _ []string) error {

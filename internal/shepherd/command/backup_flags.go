@@ -29,15 +29,15 @@ func (o *storeFlags) addFlags(f *flags) {
 	f.StringVar(&o.store.Bucket, "bucket", "", "bucket with the backups")
 	f.StringVar(&o.store.Prefix, "prefix", "", "folder of this cluster in the bucket")
 	f.StringVar(&o.store.Endpoint, "endpoint", "", "URL of the object store (default: Amazon S3)")
-	f.StringVar(&o.store.Region, "region", "", "region of the bucket (default: the store is asked; Amazon first in AWS_REGION)")
+	f.StringVar(&o.store.Region, "region", "", "region of the bucket (default: discovered from the store; for Amazon S3, starting in AWS_REGION)")
 	f.BoolVar(&o.store.PathStyle, "path-style", false, "put the bucket into the path of requests, not into the host name")
 	f.BoolVar(&o.store.VirtualHostedStyle, "virtual-hosted-style", false, "put the bucket into the host name (default: only for Amazon, Google and Alibaba)")
 	f.BoolVar(&o.dualStack, "dual-stack", true, "without --endpoint, use Amazon's hosts for IPv4 and IPv6")
-	f.StringVar(&o.store.CA, "store-ca", "", "private certificate authorities of the store, as PEM text")
+	f.StringVar(&o.store.CA, "store-ca", "", "private CA certificates of the object store, in PEM format")
 	f.StringVar(&o.store.KMSKey, "kms-key", "", "key with which the store encrypts new objects (SSE-KMS)")
 	f.StringVar(&o.store.Credentials.Directory, "credentials", "", "directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default: the variables of these names, or else the cloud identity)")
-	f.StringSliceVar(&o.publicKeys, "public-keys", nil, "Ed25519 keys of which one must have signed a manifest")
-	f.duration(&o.store.Patience, "store-patience", 4*time.Minute, "how long a failing request to the store is repeated")
+	f.StringSliceVar(&o.publicKeys, "public-keys", nil, "Ed25519 public keys; a manifest must be signed by one of them")
+	f.duration(&o.store.Patience, "store-patience", 4*time.Minute, "how long to retry a failing request to the store")
 }
 
 func (o *storeFlags) catalog(s *session) (c catalog.Catalog, err error) {
@@ -80,11 +80,11 @@ type backupFlags struct {
 
 func (o *backupFlags) addFlags(f *flags) {
 	f.include(&o.storeFlags)
-	f.StringVar(&o.backupObject, "backup-object", "", "name of the Lease that admits one backup, restore or prune at a time, and of the ConfigMap with their reports")
+	f.StringVar(&o.backupObject, "backup-object", "", "name of the Lease that allows one backup, restore or prune at a time, and of the ConfigMap with their reports")
 }
 
 func (o *backupFlags) addTakeOver(f *flags) {
-	f.StringSliceVar(&o.takeOver, "take-over", nil, "other clusters whose backups count as those of this one; shepherd backups lists them")
+	f.StringSliceVar(&o.takeOver, "take-over", nil, "other clusters whose backups to treat as this cluster's own; shepherd backups lists them")
 }
 
 // ownClusters returns the cluster whose backups count, and those that it has taken over; nil if no cluster is known. In a
@@ -203,8 +203,8 @@ type copyFlags struct {
 func (o *copyFlags) addFlags(f *flags) {
 	f.include(&o.serverFlags)
 	f.IntVar(&o.parallel, "parallel", 2, "number of shards that are copied at the same time")
-	f.Var((*size)(&o.maxRate), "max-rate", "bytes of snapshots a second, such as 50Mi; 0: unlimited")
-	f.duration(&o.patience, "patience", 10*time.Minute, "how long a failing shard is tried again")
+	f.Var((*size)(&o.maxRate), "max-rate", "maximum snapshot bytes per second, such as 50Mi; 0: unlimited")
+	f.duration(&o.patience, "patience", 10*time.Minute, "how long to retry a failing shard")
 }
 
 func (o *copyFlags) copier(s *session, names kube.Names, bucket storeFlags, progress *backup.Progress) (j backup.Job, err error) {
@@ -224,7 +224,7 @@ func (o *copyFlags) copier(s *session, names kube.Names, bucket storeFlags, prog
 type identityFlags struct{ identityFile string }
 
 func (o *identityFlags) addFlags(f *flags) {
-	f.StringVar(&o.identityFile, "identity-file", "", "file with the private keys of age; - is standard input")
+	f.StringVar(&o.identityFile, "identity-file", "", "file with the age private keys; - is standard input")
 }
 
 func (o *identityFlags) identities(s *session) (archive.Identities, error) {

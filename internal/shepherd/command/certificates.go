@@ -96,11 +96,11 @@ func (l podCertificates) Text() string {
 type caFlags struct{ ca authority.Keeper }
 
 func (o *caFlags) addFlags(f *flags) {
-	f.StringVar(&o.ca.Authority, "authority-secret", "", "Secret with shepherd's certificate authority; without it, shepherd issues no certificates")
+	f.StringVar(&o.ca.Authority, "authority-secret", "", "Secret with shepherd's CA; without it, shepherd issues no certificates")
 	f.StringVar(&o.ca.Servers, "tls-secret", "", "Secret with the certificate of the servers")
 	f.StringSliceVar(&o.ca.Settings.Names, "tls-names", nil, "DNS names of the certificate")
 	f.duration(&o.ca.Settings.Lifetime, "tls-lifetime", 90*24*time.Hour, "how long a certificate is valid")
-	f.duration(&o.ca.Settings.RenewBefore, "tls-renew-before", 30*24*time.Hour, "how long before its end a certificate is renewed")
+	f.duration(&o.ca.Settings.RenewBefore, "tls-renew-before", 30*24*time.Hour, "how long before it expires a certificate is renewed")
 }
 
 // keeper returns what creates and renews the certificates.
@@ -111,17 +111,17 @@ func (o *caFlags) keeper(s *session, client *kube.Client) authority.Keeper {
 }
 
 func (f *flags) trustConfigMap(p *string) {
-	f.StringVar(p, "trust-configmap", "", "ConfigMap with the authorities for clients")
+	f.StringVar(p, "trust-configmap", "", "ConfigMap with the CA bundle for clients")
 }
 
 func (f *flags) publisher(p *trust.Publisher) {
 	f.trustConfigMap(&p.ConfigMap)
-	f.StringVar(&p.Source, "issuer-secret", "", "Secret of an external issuer, which --tls-secret follows step by step")
-	f.StringVar(&p.Entries.Chain, "tls-cert-entry", "tls.crt", "entry of both Secrets with the certificate chain")
-	f.StringVar(&p.Entries.Key, "tls-key-entry", "tls.key", "entry with the private key")
-	f.StringVar(&p.Entries.Authorities, "tls-ca-entry", "ca.crt", "entry with the authorities")
+	f.StringVar(&p.Source, "issuer-secret", "", "Secret of an external issuer; its changes are copied to --tls-secret in stages")
+	f.StringVar(&p.Entries.Chain, "tls-cert-entry", "tls.crt", "key in both Secrets that holds the certificate chain")
+	f.StringVar(&p.Entries.Key, "tls-key-entry", "tls.key", "key in both Secrets that holds the private key")
+	f.StringVar(&p.Entries.Authorities, "tls-ca-entry", "ca.crt", "key in both Secrets that holds the CA bundle")
 	f.BoolVar(&p.Settings.Peers, "tls-peers", false, "peers use TLS between each other")
-	f.duration(&p.Settings.ClientDelay, "tls-client-delay", 10*time.Minute, "time that clients have to read a new authority before a server uses it")
+	f.duration(&p.Settings.ClientDelay, "tls-client-delay", 10*time.Minute, "time that clients have to load a new CA before a server uses it")
 }
 
 type generateCertificateOptions struct {
@@ -165,8 +165,8 @@ type rotateCertificatesOptions struct {
 func (o *rotateCertificatesOptions) addFlags(f *flags) {
 	f.include(&o.releaseFlags, &o.caFlags)
 	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
-	f.BoolVar(&o.rotation.Authority, "authority", false, "also replace the authority; clients have a week to read the new one")
-	f.BoolVar(&o.now, "now", false, "replace the authority, and stop trusting the old one as soon as all servers use the new one: for a key that leaked")
+	f.BoolVar(&o.rotation.Authority, "authority", false, "also replace the CA; clients have a week to load the new one")
+	f.BoolVar(&o.now, "now", false, "replace the CA, and stop trusting the old one as soon as all servers use the new one; use this if a key has leaked")
 }
 
 func (o *rotateCertificatesOptions) run(ctx context.Context, s *session, _ []string) error {

@@ -23,9 +23,9 @@ func (o *checkOptions) addFlags(f *flags) {
 	o.namespaceOptional = true
 	f.include(&o.observeFlags, &o.backupFlags)
 	o.addTakeOver(f)
-	f.duration(&o.rpo, "rpo", defaultRPO, "with --upgrade: how old the newest verified backup may be")
+	f.duration(&o.rpo, "rpo", defaultRPO, "with --upgrade: maximum age of the newest verified backup")
 	o.addLease(f)
-	f.StringVar(&o.upgrade, "upgrade", "", "tag of an image: check whether an upgrade to it can begin now, and nothing else")
+	f.StringVar(&o.upgrade, "upgrade", "", "only check whether you can upgrade to this image tag now")
 	f.IntVar(&o.expect.Replicas, "replicas", -1, "minimum number of peers")
 	f.StringVar(&o.expect.Service, "service", "", "host name of the Service for clients, to check it too")
 	f.BoolVar(&o.expect.Clustered, "cluster", true, "the servers run as a cluster")

@@ -19,9 +19,9 @@ type claimTemplatesOptions struct {
 func (o *claimTemplatesOptions) addFlags(f *flags) {
 	f.must(&o.namespace, "namespace", "namespace of the release")
 	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet")
-	f.StringSliceVar(&o.templates, "templates", nil, "claim templates that the StatefulSet is to have, each as NAME:SIZE:CLASS; the class can be empty")
+	f.StringSliceVar(&o.templates, "templates", nil, "claim templates that the StatefulSet should have, each as NAME:SIZE:CLASS; the class can be empty")
 	f.IntVar(&o.config.Replicas, "replicas", 1, "number of pods with which the upgrade would create a missing StatefulSet")
-	f.BoolVar(&o.config.NewClaimsOnly, "new-claims-only", false, "accept templates that the existing claims cannot follow")
+	f.BoolVar(&o.config.NewClaimsOnly, "new-claims-only", false, "accept templates that cannot be applied to existing claims")
 }
 
 func (o *claimTemplatesOptions) run(ctx context.Context, s *session, _ []string) error {

@@ -22,7 +22,7 @@ type releaseFlags struct {
 
 func (o *releaseFlags) addFlags(f *flags) {
 	f.memoryLimit()
-	f.IntVar(&o.replicasLimit, "replicas-limit", start.DefaultReplicasLimit, "highest number of pods that the release can have")
+	f.IntVar(&o.replicasLimit, "replicas-limit", start.DefaultReplicasLimit, "maximum number of pods that the release can have")
 	f.StringVar(&o.namespace, "namespace", "", "namespace of the release")
 	if !o.namespaceOptional {
 		f.Require("namespace")
@@ -59,9 +59,9 @@ type accessFlags struct {
 
 func (o *accessFlags) addFlags(f *flags) {
 	f.StringVar(&o.access.Scheme, "scheme", "http", "scheme of the REST API: http or https")
-	f.StringVar(&o.access.CAFile, "ca-file", "", "file with the certificate authorities that signed the servers' certificates")
+	f.StringVar(&o.access.CAFile, "ca-file", "", "file with the CA bundle that verifies the server certificates")
 	f.StringVar(&o.apiKeyFile, "api-key-file", "", "file with the API key, read again when it changes; without it, SHEPHERD_API_KEY is the key")
-	f.StringVar(&o.altAPIKeyFile, "alt-api-key-file", "", "file with another API key, for servers that refuse the first one; it can be missing")
+	f.StringVar(&o.altAPIKeyFile, "alt-api-key-file", "", "file with a second API key, for servers that reject the first; the file does not have to exist")
 }
 
 func (o *accessFlags) connect(s *session) (*connect.Cluster, error) {

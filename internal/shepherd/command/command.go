@@ -66,30 +66,30 @@ func Root(version string, process Process) *cobra.Command {
 	none, optional, one := commandline.Arguments(0, 0), commandline.Arguments(0, 1), commandline.Arguments(1, 1)
 	group("Inspection Commands",
 		cmd("status", "Show peers, volumes, shards, transfers, and the next changes", none, &statusOptions{}),
-		cmd("plan", "Show what another number of pods would move, or why it cannot work", none, &planOptions{}),
+		cmd("plan", "Show which shards scaling would move, or what blocks it", none, &planOptions{}),
 		cmd("check", "Check that the peers form one working cluster and require the API key", none, &checkOptions{}),
 		cmd("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", optional, &compareOptions{}),
-		cmd("audit", "Show who did what, from the audit logs of all peers", none, &auditOptions{}))
+		cmd("audit", "Search the audit logs of all peers", none, &auditOptions{}))
 	group("Cluster Management Commands",
-		cmd("scale PODS", "Change the number of pods; pods that leave are drained first, while they run", optional, &scaleOptions{}),
-		cmd("replace POD", "Replace the peer of a pod and its volumes; it is drained first, while it runs", optional, &replaceOptions{}),
-		cmd("certificates", "Show which certificates the servers use, and until when", none, &certificatesOptions{},
-			cmd("rotate", "Replace the certificate of the servers, and the authority if wanted", none, &rotateCertificatesOptions{})))
+		cmd("scale PODS", "Change the number of pods, draining pods before they are removed", optional, &scaleOptions{}),
+		cmd("replace POD", "Drain the peer of a pod, then replace the peer and its volumes", optional, &replaceOptions{}),
+		cmd("certificates", "Show the certificates that the servers use, and when they expire", none, &certificatesOptions{},
+			cmd("rotate", "Replace the server certificate, and optionally the CA", none, &rotateCertificatesOptions{})))
 	group("Recovery Commands",
-		cmd("repair COLLECTION/SHARD", "Save the points on which replicas differ, and overwrite the others with the right replica", one, &repairOptions{}),
-		cmd("accept-loss COLLECTION/SHARD…", "Give up shards that have no good replica, so that recovery can continue", someShards, &acceptLossOptions{}),
-		cmd("recover-majority POD", "Go on with the peer of one pod when a majority of the peers is lost for good", one, &recoverMajorityOptions{}))
+		cmd("repair COLLECTION/SHARD", "Save the points that differ between replicas, then overwrite the other replicas from the one you choose", one, &repairOptions{}),
+		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
+		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}))
 	group("Backup Commands",
 		cmd("backup", "Copy one replica of each shard to an object store", none, &backupOptions{take: backup.TakeOptions{Version: version}}),
 		cmd("backups", "List the complete backups, and whether they were verified", none, &backupsOptions{}),
 		cmd("restore", "Create collections from a backup", none, &restoreOptions{}),
-		cmd("verify", "Restore a backup into a scratch server, check it, and record the result", none, &verifyOptions{}),
+		cmd("verify", "Restore a backup into a temporary server, check it, and record the result", none, &verifyOptions{}),
 		cmd("prune", "Delete the backups that have expired", none, &pruneOptions{}),
 		cmd("volume-snapshots", "List the sets of volume snapshots", none, &volumeSnapshotsOptions{},
 			cmd("take", "Take a set of volume snapshots of all peers, and then prune", none, &takeSnapshotsOptions{}),
 			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
-			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (with your own kubeconfig)", optional, &restoreSnapshotsOptions{}),
-			cmd("reclaim", "Free the volumes that a restore in place has kept, once all pods are ready (with your own kubeconfig)", none, &reclaimVolumesOptions{})))
+			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (uses your kubeconfig)", optional, &restoreSnapshotsOptions{}),
+			cmd("reclaim", "Release the volumes that an in-place restore retained, once all pods are ready (uses your kubeconfig)", none, &reclaimVolumesOptions{})))
 	group("Commands Run by the Chart",
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
@@ -97,7 +97,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
-		cmd("generate-certificate", "Create the Secrets with a certificate authority and the certificate of the servers, unless they exist", none, &generateCertificateOptions{}))
+		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}))
 	return root
 }
 

@@ -106,7 +106,7 @@ func (s *size) Type() string { return "size" }
 func explicit(d time.Duration) time.Duration { return max(d, time.Nanosecond) }
 
 func (f *flags) memoryLimit() {
-	f.Int64Var(&f.memory, "memory", 0, "memory limit of the container in bytes, of which a tenth stays free of Go's; 0: unlimited")
+	f.Int64Var(&f.memory, "memory", 0, "memory limit of the container in bytes; Go's soft memory limit is set to 90% of it; 0: unlimited")
 }
 
 func (f *flags) ownPod(p *string) { f.must(p, "pod", "name of the pod that this runs in") }

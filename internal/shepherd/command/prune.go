@@ -20,7 +20,7 @@ func (o *pruneOptions) addFlags(f *flags) {
 	f.retention(&o.config.Policy, "backup")
 	f.StringVar(&o.cluster, "cluster", "", "cluster whose backups to prune (default: that of the release, or else each one separately)")
 	o.addTakeOver(f)
-	f.StringVar((*string)(&o.config.AcceptShrink), "accept-shrink", "", "ID of a backup that rightly has much less data than those before it")
+	f.StringVar((*string)(&o.config.AcceptShrink), "accept-shrink", "", "ID of a backup that you expect to have much less data than earlier ones")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be deleted")
 }
 
@@ -49,9 +49,9 @@ func (o *pruneOptions) run(ctx context.Context, s *session, _ []string) error {
 // retention defines what a prune keeps. one is "backup" or "set".
 func (f *flags) retention(p *retention.Policy, one string) {
 	f.duration(&p.Within, "keep-within", 30*24*time.Hour, "keep all "+one+"s of this age or less")
-	f.IntVar(&p.Last, "keep-last", 0, "also keep so many of the newest "+one+"s")
-	f.IntVar(&p.Daily, "keep-daily", 0, "also keep the last "+one+" of so many days")
-	f.IntVar(&p.Weekly, "keep-weekly", 0, "also keep the last "+one+" of so many weeks")
+	f.IntVar(&p.Last, "keep-last", 0, "also keep this many of the newest "+one+"s")
+	f.IntVar(&p.Daily, "keep-daily", 0, "also keep the last "+one+" of each of this many days")
+	f.IntVar(&p.Weekly, "keep-weekly", 0, "also keep the last "+one+" of each of this many weeks")
 	f.duration(&p.StaleAfter, "rpo", defaultRPO, "prune nothing if the newest "+one+" is older")
 	f.IntVar(&p.MaxShrink, "max-shrink", 50, "prune nothing if the newest "+one+" has lost more than this percentage of points")
 }

@@ -22,8 +22,8 @@ type recoverMajorityOptions struct {
 
 func (o *recoverMajorityOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags)
-	f.StringSliceVar(&o.lostPods, "lost", nil, "pods whose volumes are lost for good although shepherd cannot see that")
-	f.StringVar(&o.confirmed, "confirm", "", "name of the StatefulSet, in place of the question")
+	f.StringSliceVar(&o.lostPods, "lost", nil, "pods whose volumes you know to be permanently lost, if shepherd cannot detect it")
+	f.StringVar(&o.confirmed, "confirm", "", "name of the StatefulSet, to skip the confirmation prompt")
 }
 
 func (o *recoverMajorityOptions) run(ctx context.Context, s *session, args []string) error {

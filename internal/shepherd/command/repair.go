@@ -21,7 +21,7 @@ type repairOptions struct {
 
 func (o *repairOptions) addFlags(f *flags) {
 	f.include(&o.replicaFlags)
-	f.must(&o.from, "from", "pod, peer id or URL of the right replica")
+	f.must(&o.from, "from", "pod, peer id or URL of the replica with the correct data")
 	f.must(&o.save, "save", "new file for all versions of the differing points; - is standard output")
 	f.BoolVar(&o.saveOnly, "save-only", false, "write the file, and change nothing")
 }

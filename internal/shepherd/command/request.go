@@ -19,7 +19,7 @@ func (o *requestFlags) addFlags(f *flags) {
 	f.include(&o.observeFlags)
 	f.BoolVar(&o.cancel, "cancel", false, "cancel the request; the pods that were being drained receive shards again")
 	f.BoolVar(&o.noWait, "no-wait", false, "store the request and do not show its progress")
-	f.duration(&o.interval, "interval", 2*time.Second, "interval between two lines of progress")
+	f.duration(&o.interval, "interval", 2*time.Second, "interval between progress updates")
 }
 
 // followRequest prints the line that judge returns for each observation, if it has changed, until judge says that the request

@@ -29,7 +29,7 @@ func (o *restoreOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
 	f.StringVar(&o.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
 	f.StringSliceVar(&o.config.Collections, "collections", nil, "collections to restore (default: all)")
-	f.StringSliceVar((*[]string)(&o.config.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
+	f.StringSliceVar((*[]string)(&o.config.Exclude), "exclude", nil, "collections to skip; * matches any text")
 	f.StringVar(&o.config.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
 	f.StringVar(&o.config.Alias, "alias", "", "point this alias to the one restored collection at the end")
 	f.BoolVar(&o.config.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")

@@ -23,7 +23,7 @@ func (o *startOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.Server, "server-version", "", "version of the server, such as 1.19.0; an empty or unknown version is not checked")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "the server's data directory")
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with the server and watch")
-	f.duration(&o.config.APIWait, "api-wait", start.DefaultAPIWait, "how long to wait for an API server that does not answer")
+	f.duration(&o.config.APIWait, "api-wait", start.DefaultAPIWait, "how long to wait for an unreachable API server")
 	f.duration(&o.config.SetAsideKeep, "set-aside-keep", start.DefaultSetAsideKeep, "how long to keep a state that was set aside on the volume")
 }
 

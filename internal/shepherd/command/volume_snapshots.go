@@ -17,7 +17,7 @@ import (
 )
 
 func (f *flags) volumeSnapshotObject(p *string) {
-	f.StringVar(p, "volume-snapshot-object", "", "name of the Lease that admits one Job for volume snapshots at a time, and of the ConfigMap with its reports")
+	f.StringVar(p, "volume-snapshot-object", "", "name of the Lease that allows one Job for volume snapshots at a time, and of the ConfigMap with its reports")
 }
 
 // snapshotSourceFlags say whose volume snapshots a command is about.
@@ -25,7 +25,7 @@ type snapshotSourceFlags struct{ releaseFlags }
 
 func (o *snapshotSourceFlags) addFlags(f *flags) {
 	f.must(&o.namespace, "namespace", "namespace of the volume snapshots")
-	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet whose volumes they are from")
+	f.must(&o.statefulSet, "statefulset", "name of the StatefulSet that the snapshots were taken from")
 }
 
 func (s *session) snapshotClient(names kube.Names) (c volumesnapshot.Client, err error) {
@@ -121,9 +121,9 @@ type takeSnapshotsOptions struct {
 func (o *takeSnapshotsOptions) addFlags(f *flags) {
 	f.include(&o.clusterFlags, &o.snapshotJobFlags)
 	f.StringVar(&o.config.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
-	f.duration(&o.config.Patience, "patience", 30*time.Minute, "how long to wait for a cluster at rest, and for the driver to cut the volumes")
+	f.duration(&o.config.Patience, "patience", 30*time.Minute, "how long to wait for the cluster to be stable, and for the driver to create the snapshots")
 	f.StringVar(&o.schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
-	f.duration(&o.readyWithin, "ready-within", 0, "time after which a set that is not ready to use is given up; 0: shortly before the next run of --schedule")
+	f.duration(&o.readyWithin, "ready-within", 0, "how long to wait for a set to become ready to use; 0: shortly before the next run of --schedule")
 }
 
 func (o *takeSnapshotsOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -174,7 +174,7 @@ type pruneSnapshotsOptions struct {
 
 func (o *pruneSnapshotsOptions) addFlags(f *flags) {
 	f.include(&o.snapshotSourceFlags, &o.snapshotJobFlags)
-	f.StringVar(&o.pruning.AcceptShrink, "accept-shrink", "", "ID of a set that rightly has much less data than those before it")
+	f.StringVar(&o.pruning.AcceptShrink, "accept-shrink", "", "ID of a set that you expect to have much less data than earlier ones")
 	f.BoolVar(&o.pruning.DryRun, "dry-run", false, "show what would be deleted")
 }
 

@@ -16,22 +16,22 @@ type watchOptions struct {
 func (o *watchOptions) addFlags(f *flags) {
 	f.include(&o.clusterFlags)
 	f.ownPod(&o.config.Pod)
-	f.StringVar(&o.config.PodUID, "pod-uid", "", "UID of the pod: without it, another pod of this name counts as this one")
+	f.StringVar(&o.config.PodUID, "pod-uid", "", "UID of the pod: without it, a replacement pod with the same name is treated as this pod")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "directory of the data volume")
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with start and the server")
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
 	o.addLease(f)
-	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "how long a stop can be held")
+	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.PermitFor, "permit-for", watch.DefaultPermitFor, "how long a stop permit lasts if it is not returned")
 	f.duration(&o.config.Grace, "grace-period", watch.DefaultGrace, "the pod's termination grace period")
-	f.duration(&o.config.MinHold, "prestop", 5*time.Second, "minimum time for which a deleted pod keeps answering")
+	f.duration(&o.config.MinHold, "prestop", 5*time.Second, "minimum time for which a deleted pod keeps serving requests")
 	f.StringVar(&o.config.Certificates.Chain, "cert-file", "", "file with the certificate of the server; with it, --key-file and --ca-file are needed")
 	f.StringVar(&o.config.Certificates.Key, "key-file", "", "file with the key of the certificate")
 	f.BoolVar(&o.tlsPeers, "tls-peers", false, "peers use TLS between each other")
 	f.BoolVar(&o.config.Certificates.Restart, "restart-for-certificates", false, "restart the server if its certificate was renewed")
-	f.duration(&o.config.FenceAfter, "fence-after", 0, "end the server when the pod has been cut off from its peers for so long; 0: never")
-	f.duration(&o.config.APIWait, "api-wait", watch.DefaultAPIWait, "how long to wait for an API server that does not answer")
+	f.duration(&o.config.FenceAfter, "fence-after", 0, "stop the server when the pod has been isolated from its peers for this long; 0: never")
+	f.duration(&o.config.APIWait, "api-wait", watch.DefaultAPIWait, "how long to wait for an unreachable API server")
 }
 
 func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
