@@ -7,103 +7,97 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/backupstatus"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
-// restoreFlags are those of the command restore alone.
-type restoreFlags struct {
-	backup.RestoreOptions
-	at    string
-	abort bool
+type restoreOptions struct {
+	backupJobFlags
+	copyFlags
+	identityFlags
+	config backup.RestoreOptions
+	at     string
+	abort  bool
 }
 
-func restoreCommand(b builder) *cobra.Command {
-	r := &restoreFlags{}
-	define := func(f *flags) {
-		f.operation()
-		f.copying()
-		f.identity()
-		f.StringVar((*string)(&r.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
-		f.StringVar(&r.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
-		f.StringVar(&r.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
-		f.StringSliceVar(&r.Collections, "collections", nil, "collections to restore (default: all)")
-		f.StringSliceVar((*[]string)(&r.Exclude), "exclude", nil, "collections to leave out; * stands for any text")
-		f.StringVar(&r.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
-		f.StringVar(&r.Alias, "alias", "", "point this alias to the one restored collection at the end")
-		f.BoolVar(&r.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
-		f.IntVar(&r.ReplicationFactor, "replication-factor", 0, "replicas of each shard (default: as in the backup)")
-		f.BoolVar(&r.AcceptDifferences, "accept-differences", false, "only warn of counts, fingerprints and settings that differ from the backup")
-		f.Var((*size)(&r.UploadRoom), "snapshots-size", "size of each server's snapshots volume, through which shards pass; 0: unknown")
-		f.BoolVar(&f.settings.dryRun, "dry-run", false, "check and show the plan, and change nothing")
-		f.BoolVar(&r.abort, "abort", false, "restore nothing, and delete the collections that an interrupted restore has not finished")
-	}
-	run := func(ctx context.Context, s *settings, _ []string) error {
-		if err := r.parse(s); err != nil {
-			return err
-		}
-		return s.operate(ctx, s.backupJob(backupstatus.Restore), func(ctx context.Context, progress *backup.Progress) (string, error) {
-			return r.restore(ctx, s, progress)
-		})
-	}
-	return b.command("restore", "Create collections from a backup", commandline.Arguments(0, 0), define, run)
+func (o *restoreOptions) addFlags(f *flags) {
+	f.include(&o.backupJobFlags, &o.copyFlags, &o.identityFlags)
+	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
+	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
+	f.StringVar(&o.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
+	f.StringSliceVar(&o.config.Collections, "collections", nil, "collections to restore (default: all)")
+	f.StringSliceVar((*[]string)(&o.config.Exclude), "exclude", nil, "collections to skip; * matches any text")
+	f.StringVar(&o.config.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")
+	f.StringVar(&o.config.Alias, "alias", "", "point this alias to the one restored collection at the end")
+	f.BoolVar(&o.config.SwitchAliases, "switch-aliases", false, "at the end, point the aliases of the backup to the restored collections even if they exist")
+	f.IntVar(&o.config.ReplicationFactor, "replication-factor", 0, "replicas of each shard (default: as in the backup)")
+	f.BoolVar(&o.config.AcceptDifferences, "accept-differences", false, "only warn of counts, fingerprints and settings that differ from the backup")
+	f.Var((*size)(&o.config.UploadRoom), "snapshots-size", "size of each server's snapshots volume, through which shards pass; 0: unknown")
+	f.BoolVar(&o.dryRun, "dry-run", false, "check and show the plan, and change nothing")
+	f.BoolVar(&o.abort, "abort", false, "restore nothing, and delete the collections that an interrupted restore has not finished")
 }
 
-func (r *restoreFlags) parse(s *settings) (err error) {
+func (o *restoreOptions) run(ctx context.Context, s *session, _ []string) error {
+	if err := o.parse(); err != nil {
+		return err
+	}
+	return o.runner(s, job.Restore, o.maxRate).Run(ctx, func(ctx context.Context, progress *backup.Progress) (string, error) {
+		return o.restore(ctx, s, progress)
+	})
+}
+
+func (o *restoreOptions) parse() (err error) {
 	switch {
-	case r.ReplicationFactor < 0:
-		return commandline.Usage("--replication-factor: %d is negative", r.ReplicationFactor)
-	case r.abort && s.dryRun:
+	case o.config.ReplicationFactor < 0:
+		return commandline.Usage("--replication-factor: %d is negative", o.config.ReplicationFactor)
+	case o.abort && o.dryRun:
 		return commandline.Usage("set --abort or --dry-run, not both")
-	case r.at != "" && r.ID != "":
+	case o.at != "" && o.config.ID != "":
 		return commandline.Usage("set --backup or --at, not both")
-	case r.at != "":
-		if r.At, err = time.Parse(time.RFC3339, r.at); err != nil {
-			return commandline.Usage("--at: %q is no time such as 2026-12-24T08:00:00Z", r.at)
+	case o.at != "":
+		if o.config.At, err = time.Parse(time.RFC3339, o.at); err != nil {
+			return commandline.Usage("--at: %q is no time such as 2026-12-24T08:00:00Z", o.at)
 		}
 	}
 	return nil
 }
 
-func (r *restoreFlags) restore(ctx context.Context, s *settings, progress *backup.Progress) (string, error) {
+func (o *restoreOptions) restore(ctx context.Context, s *session, progress *backup.Progress) (string, error) {
 	began := time.Now()
-	job, err := s.job(progress)
+	copier, err := o.copier(s, o.names(), o.storeFlags, progress)
 	if err != nil {
 		return "", err
 	}
-	if r.abort {
-		deleted, err := job.Cluster.Abort(ctx, r.Concerns)
+	if o.abort {
+		deleted, err := copier.Cluster.Abort(ctx, o.config.Concerns)
 		return fmt.Sprintf("deleted %d unfinished collections %v", len(deleted), deleted), err
 	}
-	if r.Identities, err = s.identities(); err != nil {
+	if o.config.Identities, err = o.identities(s); err != nil {
 		return "", err
 	}
-	if r.Free, err = s.freeSpace(ctx); err != nil {
+	if o.config.Free, err = o.freeSpace(ctx, s); err != nil {
 		return "", err
 	}
-	plan, err := job.Plan(ctx, r.RestoreOptions)
+	plan, err := copier.Plan(ctx, o.config)
 	if err != nil {
 		return "", err
 	}
-	if err := s.printf("%s", planText(plan)); err != nil || s.dryRun {
+	if err := s.printf("%s", planText(plan)); err != nil || o.dryRun {
 		return "this was a dry run: the restore can begin, and nothing was changed", cmp.Or(err, plan.Damage())
 	}
-	err = job.Restore(ctx, plan)
+	err = copier.Restore(ctx, plan)
 	return fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, time.Since(began).Round(time.Second)) + withNotes(caveat(plan.Backup.Summary), plan.Notes), err
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.
-func (s *settings) freeSpace(ctx context.Context) (free []int64, err error) {
-	if s.backup.object == "" {
+func (o *restoreOptions) freeSpace(ctx context.Context, s *session) (free []int64, err error) {
+	if o.backupObject == "" {
 		return nil, nil
 	}
-	client, err := s.kube()
+	client, err := o.kube(s)
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +119,7 @@ func (s *settings) freeSpace(ctx context.Context) (free []int64, err error) {
 func planText(p backup.Plan) string {
 	var text strings.Builder
 	text.WriteString(backupList{p.Backup}.Text() + "\n")
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "COLLECTION\tAS\tSHARDS\tDONE\tREPLICAS\tPOINTS\tSIZE")
+	table := newTable(&text, "COLLECTION\tAS\tSHARDS\tDONE\tREPLICAS\tPOINTS\tSIZE")
 	for _, t := range p.Collections {
 		points, bytes := t.Size()
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", strings.Map(visible, t.Name), strings.Map(visible, t.As), len(t.Shards), t.Done(), t.Replicas(), points, backup.Size(bytes))

@@ -1,4 +1,4 @@
-package backupstatus
+package job
 
 import (
 	"context"
@@ -10,10 +10,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 )
 
-// Monitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
-type Monitor struct {
-	Jobs
-	List func(context.Context) (catalog.Backups, error)
+// BackupMonitor exports the state of the backups. It asks the store and not the Jobs, so a deleted CronJob is noticed too.
+type BackupMonitor struct {
+	Tracker
+	Registerer prometheus.Registerer
+	List       func(context.Context) (catalog.Backups, error)
 	// Objectives are what the alerts compare with. A zero one is not exported, so its alert never fires.
 	RPO, RTO, VerifyWithin time.Duration
 }
@@ -38,8 +39,8 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 }
 
 // Run monitors until the context ends.
-func (m *Monitor) Run(ctx context.Context, registerer prometheus.Registerer) error {
-	gauges := newMetrics(registerer)
+func (m *BackupMonitor) Run(ctx context.Context) error {
+	gauges := newMetrics(m.Registerer)
 	for name, objective := range map[string]time.Duration{"rpo": m.RPO, "rto": m.RTO, "verify": m.VerifyWithin} {
 		if objective > 0 {
 			gauges.objective.WithLabelValues(name).Set(objective.Seconds())
