@@ -12,8 +12,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
 const (
@@ -88,7 +88,7 @@ func (c *Cluster) Targets(n int, pod func(ordinal int) string) (targets []topolo
 
 // SyncVolume has the sidecar of a pod write the changes of its data volume to the device.
 func (c *Cluster) SyncVolume(ctx context.Context, pod string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(c.Host(pod), watchPort)+watch.SyncPath, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(c.Host(pod), watchPort)+protocol.SyncPath, nil)
 	if err != nil {
 		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
 	}

@@ -2,3 +2,7 @@
 // the state ConfigMap, and the verdicts of a start. Processes of different versions meet during an upgrade, so a name or
 // a format never changes; a new format gets a new name.
 package protocol
+
+// SyncPath is where the sidecar writes all changes of the data volume to its device. The server acknowledges a write before
+// it syncs its log (lib/wal/src/segment.rs), so a snapshot of the device could lack the writes of the last seconds.
+const SyncPath = "/sync"

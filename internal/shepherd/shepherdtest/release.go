@@ -123,7 +123,7 @@ func (w *Release) Dial(ctx context.Context, network, address string) (net.Conn, 
 func (w *Release) DialWithSidecars(t testing.TB, status int) func(ctx context.Context, network, address string) (net.Conn, error) {
 	t.Helper()
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST "+watch.SyncPath, func(response http.ResponseWriter, _ *http.Request) { response.WriteHeader(status) })
+	mux.HandleFunc("POST "+protocol.SyncPath, func(response http.ResponseWriter, _ *http.Request) { response.WriteHeader(status) })
 	sidecar := httptest.NewServer(mux)
 	t.Cleanup(sidecar.Close)
 	return func(ctx context.Context, network, address string) (net.Conn, error) {

@@ -819,7 +819,7 @@ func TestSync(t *testing.T) {
 		p.end()
 		sync := func() *httptest.ResponseRecorder {
 			recorder := httptest.NewRecorder()
-			p.web.ServeHTTP(recorder, httptest.NewRequestWithContext(t.Context(), http.MethodPost, SyncPath, nil))
+			p.web.ServeHTTP(recorder, httptest.NewRequestWithContext(t.Context(), http.MethodPost, protocol.SyncPath, nil))
 			return recorder
 		}
 		assert.Equal(t, http.StatusOK, sync().Code)

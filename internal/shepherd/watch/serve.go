@@ -11,15 +11,13 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // shutdownTime bounds the shutdown of the HTTP servers. A request that still waits then is a hook of a pod that is
 // being killed.
 const shutdownTime = 2 * time.Second
-
-// SyncPath is where the sidecar writes all changes of the data volume to its device. The server acknowledges a write before
-// it syncs its log (lib/wal/src/segment.rs), so a snapshot of the device could lack the writes of the last seconds.
-const SyncPath = "/sync"
 
 // servers are the two listeners.
 type servers struct {
@@ -61,7 +59,7 @@ func (w *watcher) handler() http.Handler {
 		}
 		answer(response, http.StatusOK, v.Why)
 	})
-	mux.HandleFunc("POST "+SyncPath, func(response http.ResponseWriter, _ *http.Request) {
+	mux.HandleFunc("POST "+protocol.SyncPath, func(response http.ResponseWriter, _ *http.Request) {
 		if err := syncVolume(w.options.Storage); err != nil {
 			answer(response, http.StatusInternalServerError, "syncing the data volume: "+err.Error())
 			return
