@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/statusscreen"
@@ -32,7 +33,9 @@ func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
 	if err != nil {
 		return err
 	}
-	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, seen.decision())
+	decision, at := decide.Published(seen.snapshot, seen.state, seen.settings)
+	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, decision)
+	status.DecidedAt = at
 	status.VolumeSnapshots = o.volumeSnapshotStatus(ctx, s, seen.client)
 	return o.show(s, status)
 }

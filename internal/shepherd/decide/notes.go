@@ -57,6 +57,7 @@ const (
 	PeerFenced      = "PeerFenced"
 	FenceLifted     = "FenceLifted"
 	GrowthBlocked   = "GrowthBlocked"
+	Omitted         = "Omitted"
 )
 
 // slowStart is how long a start may wait for others before it is reported: a pod may have to pull images and wait for

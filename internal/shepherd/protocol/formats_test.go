@@ -1,11 +1,13 @@
 package protocol
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -106,4 +108,20 @@ func TestLosses(t *testing.T) {
 		assert.Equal(t, shards, again)
 		assert.Empty(t, unread)
 	})
+}
+
+func TestDecisionV1Opens(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("testdata/decision.v1.json")
+	require.NoError(t, err)
+	shard := plan.ShardName{Collection: "c", Shard: 1}
+	want := Decision{
+		At: time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC), Requests: 7, Held: "paused",
+		Leaving: map[clusterapi.PeerID]bool{103: true}, Lost: map[clusterapi.PeerID]bool{104: true},
+		Moves:   []plan.Move{{Kind: plan.MoveShard, Shard: shard, From: 103, To: 101, Bytes: 9, Why: plan.WhyDrain}},
+		Blocked: []plan.Block{{Shard: shard, Peer: 103, Cause: "no-room"}},
+		Notes:   []Note{{Reason: "Scaling", Text: "scaling down", Warning: true}},
+	}
+	assert.Equal(t, want, ParseDecision(string(text)))
+	assert.Equal(t, want, ParseDecision(want.String()))
 }

@@ -33,6 +33,8 @@ type Status struct {
 	Permit string `json:"stopPermit,omitempty"`
 	// Drain is nil unless a peer that leaves has replicas.
 	Drain *Drain `json:"drain,omitempty"`
+	// DecidedAt is when tend made the decision in Drain, Held, Next and Notes; zero if they are an estimate.
+	DecidedAt time.Time `json:"decidedAt,omitzero"`
 	// Held is why nothing would be changed now.
 	Held  string `json:"held,omitempty"`
 	Next  []Move `json:"next"`

@@ -151,6 +151,9 @@ func (s Status) next(out *strings.Builder) {
 	switch {
 	case len(s.Next) > 0:
 		lines(out, describe(s.Next), mostMoves)
+		if s.DecidedAt.IsZero() {
+			fmt.Fprintln(out, "  (an estimate: tend has published no current decision)")
+		}
 	case s.Held == "":
 		fmt.Fprintln(out, "  nothing to do")
 	}

@@ -1,6 +1,6 @@
 // Package tend is the only loop that changes a cluster: it drains peers that leave, creates missing replicas, spreads
 // shards over new peers and removes peers that are gone. It keeps no state between runs: it reads the state from
-// Qdrant and Kubernetes at each observation, so it can be killed at any time. Pure functions (Goals, Next) make the
+// Qdrant and Kubernetes at each observation, so it can be killed at any time. Package decide makes the
 // decisions; Run carries them out.
 package tend
 

@@ -1,6 +1,7 @@
 package tend
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -104,6 +106,7 @@ func (l *loop) reconcile(ctx context.Context) time.Duration {
 	}
 	d := decide.Next(l.snapshot, p, l.history, l.options.Settings)
 	d.Notes = append(d.Notes, l.quietNotes(p, d.Goal.Leaving)...)
+	defer l.publish(ctx, d, p.At) // last, so that it delays no change
 	l.forgetGone(p)
 	l.reporter.metrics.show(l.snapshot, p, d, l.transfers)
 	l.reporter.recordNotes(ctx, d)
@@ -127,6 +130,21 @@ func (l *loop) reconcile(ctx context.Context) time.Duration {
 	}
 	l.resync(ctx, p, l.history.Lagging)
 	return l.work(ctx, p, d)
+}
+
+// publish stores the decision for `shepherd status`, if it has changed or is due for renewal.
+func (l *loop) publish(ctx context.Context, d decide.Decision, now time.Time) {
+	if l.options.DryRun {
+		d.Held = cmp.Or(d.Held, "tend runs with --dry-run")
+	}
+	stored, next := l.snapshot.State[protocol.KeyDecision], d.Publishable(l.snapshot)
+	next.At = protocol.ParseDecision(stored).At
+	age := now.Sub(next.At).Abs()
+	if l.snapshot.NoState != "" || age < l.options.minInterval() || age < protocol.DecisionRenewal && next.String() == stored {
+		return
+	}
+	next.At = now.UTC()
+	l.executor.store(ctx, "the decision", func(data map[string]string) { data[protocol.KeyDecision] = next.String() })
 }
 
 // held handles an observation at which nothing is changed in the cluster. Claims are still marked while paused.

@@ -1,0 +1,53 @@
+package protocol
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+)
+
+// KeyDecision is the key of the ConfigMap with tend's last Decision.
+const KeyDecision = "decision.v1"
+
+// tend writes an unchanged decision again after DecisionRenewal. An older one than DecisionLife is from a tend that no longer
+// reconciles; the difference allows for its longest backoff.
+const (
+	DecisionRenewal = 30 * time.Second
+	DecisionLife    = 2 * time.Minute
+)
+
+// Decision is what tend has decided. It is only shown: no process acts on it.
+type Decision struct {
+	At time.Time `json:"at"`
+	// Requests is a hash of what operators had asked for at that time.
+	Requests uint32                     `json:"requests"`
+	Held     string                     `json:"held,omitempty"`
+	Leaving  map[clusterapi.PeerID]bool `json:"leaving,omitempty"`
+	Lost     map[clusterapi.PeerID]bool `json:"lost,omitempty"`
+	Moves    []plan.Move                `json:"moves,omitempty"`
+	Blocked  []plan.Block               `json:"blocked,omitempty"`
+	Notes    []Note                     `json:"notes,omitempty"`
+}
+
+// Note is something that an operator should know.
+type Note struct {
+	Reason  string `json:"reason"`
+	Text    string `json:"text"`
+	Warning bool   `json:"warning"`
+}
+
+// String returns the value of KeyDecision.
+func (d Decision) String() string {
+	text, _ := json.Marshal(d) // it has only texts, numbers and times
+	return string(text)
+}
+
+// ParseDecision returns a zero value for a text that is none.
+func ParseDecision(text string) (d Decision) {
+	if json.Unmarshal([]byte(text), &d) != nil {
+		return Decision{}
+	}
+	return d
+}
