@@ -137,6 +137,7 @@ TRANSFERS
 
 NEXT
   move words/2 from q-3 to q-2, 1.0 MiB (drain)
+  (an estimate: tend has published no current decision)
 `, status(f, p).Text())
 }
 

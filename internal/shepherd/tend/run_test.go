@@ -712,6 +712,12 @@ func (k *lateKubernetes) StatefulSet(ctx context.Context) (kube.StatefulSet, err
 	return set, err
 }
 
+// UpdateState ends a change for which the StatefulSet is not read again.
+func (k *lateKubernetes) UpdateState(ctx context.Context, change func(map[string]string)) error {
+	k.changing.Store(false)
+	return k.counted.UpdateState(ctx, change)
+}
+
 func TestAScaleInTheLastMomentIsSeen(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -719,7 +725,7 @@ func TestAScaleInTheLastMomentIsSeen(t *testing.T) {
 		w.cluster.CreateCollection("c", 3, 1)
 		late := &lateKubernetes{counted: counted{w}}
 		options := w.options()
-		options.Kubernetes = late
+		options.Kubernetes, options.Store = late, late
 		options.Leading = func() bool { late.changing.Store(true); return true }
 		w.run(options)
 		w.eventually("it is said", func() bool { return strings.Contains(w.logged(), "the StatefulSet has changed") })
