@@ -49,6 +49,13 @@ linters:
             - {pkg: github.com/qdrant-shepherd/shepherd/tests, desc: this is for tests}
             - {pkg: github.com/qdrant-shepherd/shepherd/client/qdranttest, desc: this is for tests}
             - {pkg: github.com/qdrant-shepherd/shepherd/client/qdrantprocess, desc: this is for tests}
+        rules-are-pure:
+          list-mode: lax
+          files: ["**/internal/shepherd/{decide,protocol,statusscreen}/**", "!$test"]
+          deny:
+            - {pkg: context, desc: "rules, formats and screens make no requests"}
+            - {pkg: k8s.io/client-go, desc: "rules, formats and screens make no requests"}
+            - {pkg: github.com/qdrant-shepherd/shepherd/internal/shepherd/tend, desc: "the loop depends on them, not the reverse"}
         # The client and its command run anywhere.
         client:
           list-mode: lax
