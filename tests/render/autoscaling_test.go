@@ -1,8 +1,6 @@
 package render
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -135,15 +133,9 @@ func TestAutoscalingLeavesTheCountOfPodsAsItIs(t *testing.T) {
 // lookup makes a render depend on the cluster, so it has few places, each with its reason: the count of pods, and what the StatefulSet was called and has.
 func TestLookupHasItsPlaces(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob(filepath.Join(chart.Dir(), "templates", "*"))
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-	for _, file := range files {
-		content, err := os.ReadFile(file)
-		require.NoError(t, err)
-		text := string(content)
+	for file, text := range templates(t) {
 		assert.Empty(t, calls(text, `rand(AlphaNum|Alpha|Numeric|Ascii|Bytes|Int)|shuffle|uuidv4|gen\w+|derivePassword|now|ago|htpasswd|bcrypt|env|expandenv`), "%s is not the same each time", file)
-		mayLookUp := slices.Contains([]string{"_replicas.tpl", "_names.tpl"}, filepath.Base(file))
+		mayLookUp := slices.Contains([]string{"_replicas.tpl", "_names.tpl"}, file)
 		assert.Equal(t, mayLookUp, len(calls(text, `lookup`)) > 0, "%s looks things up", file)
 	}
 }

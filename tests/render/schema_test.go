@@ -190,6 +190,18 @@ func TestGeneratedFilesAreInSync(t *testing.T) {
 	assert.True(t, same, "the table of the chart's README.md is out of date with values.yaml: run `make generate`")
 }
 
+// templates returns the text of each template by its file name, including those in files/.
+func templates(t *testing.T) map[string]string {
+	t.Helper()
+	loaded, texts := chart.Loaded(t), map[string]string{}
+	for _, file := range slices.Concat(loaded.Templates, loaded.Files) {
+		if dir, name := filepath.Split(file.Name); dir == "templates/" || dir == "files/" {
+			texts[name] = string(file.Data)
+		}
+	}
+	return texts
+}
+
 // What a template reads has to be declared: a key that is not is null for ever.
 func TestTemplatesReadDeclaredValues(t *testing.T) {
 	t.Parallel()
@@ -197,14 +209,10 @@ func TestTemplatesReadDeclaredValues(t *testing.T) {
 	for _, key := range declared(t) {
 		keys[key.Path] = key
 	}
-	files, err := filepath.Glob(filepath.Join(chart.Dir(), "templates", "*"))
-	require.NoError(t, err)
 	use := regexp.MustCompile(`(?:\.Values|\$v)((?:\.[A-Za-z][A-Za-z0-9]*)+)`)
 	found := 0
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		for _, match := range use.FindAllStringSubmatch(string(text), -1) {
+	for file, text := range templates(t) {
+		for _, match := range use.FindAllStringSubmatch(text, -1) {
 			found++
 			path := strings.TrimPrefix(match[1], ".")
 			// Below an object that takes any keys there is nothing to declare.
@@ -213,7 +221,7 @@ func TestTemplatesReadDeclaredValues(t *testing.T) {
 				if ok && (at == path || !key.Closed) {
 					break
 				}
-				if !assert.Contains(t, at, ".", "%s reads .Values.%s, which values.yaml does not declare", filepath.Base(file), path) {
+				if !assert.Contains(t, at, ".", "%s reads .Values.%s, which values.yaml does not declare", file, path) {
 					break
 				}
 			}

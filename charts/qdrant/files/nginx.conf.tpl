@@ -1,0 +1,284 @@
+{{/*
+nginx.conf, for nginx 1.22 and later.
+
+An add_header in a location removes all that it would inherit, so those of REST are in one place, and no location of REST
+has any. The upstreams name the same address several times: with only one, nginx would not try a second time when a server
+has just stopped.
+*/ -}}
+{{- $proxy := .Values.proxy -}}
+{{- $upstream := include "qdrant.proxy.upstream" . -}}
+{{- $secure := eq .Values.tls.mode "strict" -}}
+worker_processes {{ int $proxy.workers }};
+error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
+pid /tmp/nginx.pid;
+
+events {
+    worker_connections 8192;
+}
+
+http {
+    server_tokens off;
+    default_type application/json;
+    client_body_temp_path /tmp/client;
+    proxy_temp_path /tmp/proxy;
+    fastcgi_temp_path /tmp/fastcgi;
+    uwsgi_temp_path /tmp/uwsgi;
+    scgi_temp_path /tmp/scgi;
+
+    # The id of a request: the client's, if it is well-formed. The audit log of the server has it too.
+    map $http_x_request_id $id {
+        "~^[A-Za-z0-9][A-Za-z0-9._:/@+=-]{0,127}$" $http_x_request_id;
+        default $request_id;
+    }
+
+    # No parameters, headers or bodies, which may have keys or payload, and nothing that is not valid in JSON.
+    map $request_uri $path {
+        "~^(?<before>[!->@-~]*)(\?|$)" $before;
+        default "(not ASCII)";
+    }
+    map $http_user_agent $agent {
+        "~^[ -~]*$" $http_user_agent;
+        default "(not ASCII)";
+    }
+    log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
+    {{- if include "qdrant.proxy.measured" . }}
+    log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status';
+    {{- end }}
+    {{- range $proxy.trustedNetworks }}
+    set_real_ip_from {{ . }};
+    {{- end }}
+    {{- if $proxy.trustedNetworks }}
+    real_ip_header {{ $proxy.proxyProtocol | ternary "proxy_protocol" "X-Forwarded-For" }};
+    real_ip_recursive on;
+    {{- end }}
+
+    # Limits of each pod of the proxy, for each client address and for each key.
+    {{- with $proxy.limits }}
+    limit_req_zone $binary_remote_addr zone=address:10m rate={{ int .requestsPerSecond }}r/s;
+    limit_conn_zone $binary_remote_addr zone=connections:10m;
+    {{- with .requestsPerSecondOfKey }}
+    # The key that the server reads: the first api-key, or else the token.
+    map "$http_api_key|$http_authorization" $key {
+        "~^(?<first>[^,|]+)" $first;
+        "~^\|Bearer (?<bearer>[^,]+)" $bearer;
+    }
+    limit_req_zone $key zone=key:10m rate={{ int . }}r/s;
+    {{- end }}
+    {{- end }}
+    limit_req_status 429;
+    limit_conn_status 429;
+    client_header_timeout 10s;
+    client_max_body_size {{ int .Values.server.maxRequestSizeMb }}m;
+
+    # What a browser may do with an answer: nothing, apart from the dashboard.
+    map $uri $policy {
+        "~^/dashboard" "default-src 'self'; connect-src 'self' https://snapshots.qdrant.io; script-src 'self' 'wasm-unsafe-eval'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; font-src 'self' data:; worker-src 'self' blob:; object-src 'none'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+        default "default-src 'none'; frame-ancestors 'none'";
+    }
+
+    # The files of the dashboard are some megabytes. Browsers may keep them, and ask whether they have changed.
+    map $uri $caching {
+        "~^/dashboard" no-cache;
+        default no-store;
+    }
+
+    # Requests that concern the servers and not the data, by method and path. Everything is refused that is not known.
+    map "$request_method $uri" $refused {
+        {{- if $proxy.administration }}
+        default "";
+        {{- else }}
+        {{- if .Values.server.dashboard }}
+        # What the dashboard reads.
+        "~^GET /(cluster|telemetry|issues)$" "";
+        "~^GET /collections/[^/]+/cluster$" "";
+        {{- end }}
+        "~^\w+ /collections/[^/]+/((cluster|debug|truncate_unapplied_wal)(/|$)|shards/(?!delete$))" yes;
+        "~^\w+ /(collections|aliases|dashboard)(/|$)" "";
+        "~^\w+ /(healthz|readyz|livez|health|readiness)?$" "";
+        default yes;
+        {{- end }}
+    }
+
+    # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
+    map $request_uri $climbs {
+        "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
+        {{- if not $proxy.administration }}
+        # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
+        "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
+        {{- end }}
+    }
+
+    # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
+    map "$status$upstream_http_retry_after" $retry_after {
+        429 1;
+    }
+
+    upstream rest {
+        server {{ $upstream }}:6333 max_fails=0;
+        server {{ $upstream }}:6333 max_fails=0;
+        server {{ $upstream }}:6333 max_fails=0;
+        keepalive 32;
+        keepalive_time 5m; # new servers get their share
+        keepalive_timeout 4s; # the server closes idle connections after 5 seconds
+    }
+    upstream grpc {
+        server {{ $upstream }}:6334 max_fails=0;
+        server {{ $upstream }}:6334 max_fails=0;
+        server {{ $upstream }}:6334 max_fails=0;
+        keepalive 32;
+        keepalive_time 5m;
+    }
+    {{- if $proxy.tls.existingSecret }}
+
+    # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
+    map $nginx_version $certificate {
+        default /tls;
+    }
+    ssl_certificate $certificate/tls.crt;
+    ssl_certificate_key $certificate/tls.key;
+    ssl_protocols TLSv1.2 TLSv1.3;
+    ssl_ciphers ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305;
+    ssl_session_cache shared:tls:10m;
+    ssl_session_tickets off;
+    {{- end }}
+
+    # REST and the dashboard.
+    server {
+        listen {{ include "qdrant.proxy.listen" (dict "root" . "port" 6333) }};
+        {{- include "qdrant.proxy.accessLogs" (dict "root" . "api" "rest") | nindent 8 }}
+        add_header X-Request-Id $id always;
+        add_header Retry-After $retry_after always;
+        {{- range $name, $value := include "qdrant.proxy.headers" . | fromJson }}
+        add_header {{ $name }} {{ $value | quote }} always;
+        proxy_hide_header {{ $name }};
+        {{- end }}
+
+        {{- include "qdrant.proxy.limits" . | nindent 8 }}
+
+        # Errors of the proxy look like those of the server.
+        {{- range $code, $text := dict
+          "403" "the proxy does not allow this path"
+          "413" "the request is too large"
+          "429" "too many requests"
+          "502" "no server answers"
+          "504" "the server has not answered in time" }}
+        error_page {{ $code }} @{{ $code }};
+        location @{{ $code }} {
+            return {{ $code }} '{"status":{"error":"{{ $text }}"},"time":0}';
+        }
+        {{- end }}
+        if ($refused) {
+            return 403;
+        }
+        if ($climbs) {
+            return 403;
+        }
+
+        proxy_http_version 1.1;
+        proxy_set_header Connection "";
+        proxy_set_header Host $host;
+        proxy_set_header X-Request-Id $id;
+        proxy_set_header Referer "request:$id"; # the server logs this header, and no ids
+        proxy_set_header X-Forwarded-For $remote_addr;
+        proxy_set_header Forwarded ""; # the server would believe it
+        proxy_set_header X-Forwarded-Proto $scheme;
+        proxy_connect_timeout 5s;
+        proxy_read_timeout 5m;
+        # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
+        proxy_next_upstream_timeout 15s;
+        # Nothing is stored here: a client without a key could fill the disk.
+        proxy_request_buffering off;
+        proxy_max_temp_file_size 0;
+        {{- if $secure }}
+        {{- include "qdrant.proxy.trust" (dict "root" . "module" "proxy") | nindent 8 }}
+        {{- end }}
+        location / {
+            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+        }
+        # The paths of other services, for health checks that cannot be changed.
+        location = /health {
+            proxy_pass {{ include "qdrant.scheme" . }}://rest/healthz;
+        }
+        location = /readiness {
+            proxy_pass {{ include "qdrant.scheme" . }}://rest/readyz;
+        }
+        # Snapshots have any size, and take their time.
+        location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
+            client_max_body_size 0;
+            proxy_read_timeout 1h;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+        }
+    }
+
+    # gRPC.
+    server {
+        listen {{ include "qdrant.proxy.listen" (dict "root" . "port" 6334 "http2" true) }};
+        {{- include "qdrant.proxy.accessLogs" (dict "root" . "api" "grpc") | nindent 8 }}
+        client_max_body_size 0; # as the server
+        add_header X-Request-Id $id always;
+        {{- include "qdrant.proxy.limits" . | nindent 8 }}
+
+        # Errors of the proxy are errors of gRPC, which come with the status 200.
+        {{- range $code, $statuses := dict
+          "3 the request is invalid" (list 400)
+          "4 the server has not answered in time" (list 408 504)
+          "7 the proxy does not allow this call" (list 403)
+          "8 too many requests" (list 429)
+          "12 there is no such call" (list 404 405)
+          "14 no server answers" (list 500 502 503) }}
+        {{- $number := splitList " " $code | first }}
+        error_page {{ join " " $statuses }} =200 /status/{{ $number }};
+        location = /status/{{ $number }} {
+            internal;
+            default_type application/grpc;
+            add_header X-Request-Id $id always;
+            add_header grpc-status {{ $number }} always;
+            add_header grpc-message "{{ trimPrefix (printf "%s " $number) $code }}" always;
+            {{- if has 429 $statuses }}
+            add_header retry-after 1 always;
+            {{- end }}
+            return 200 "";
+        }
+        {{- end }}
+
+        grpc_set_header X-Request-Id $id;
+        grpc_set_header X-Forwarded-For $remote_addr;
+        grpc_set_header Forwarded "";
+        grpc_connect_timeout 5s;
+        grpc_read_timeout 5m;
+        grpc_send_timeout 5m;
+        {{- if $secure }}
+        {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
+        {{- end }}
+        # Snapshots take their time, as on REST.
+        location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {
+            grpc_read_timeout 1h;
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+        }
+        {{- if $proxy.administration }}
+        location / {
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+        }
+        {{- else }}
+        location / {
+            return 403;
+        }
+        # The same as REST allows. qdrant.StorageRead, for example, returns the files of the storage.
+        location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|grpc\.(health|reflection)\.) {
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+        }
+        {{- end }}
+    }
+
+    # For the kubelet, and for metrics.
+    server {
+        listen {{ include "qdrant.listensOnIPv6" . | empty | ternary "" "[::]:" }}8080{{ with include "qdrant.listensOnIPv6" . }} ipv6only=off{{ end }};
+        access_log off;
+        location = /healthz {
+            return 200 '{"title":"healthy"}';
+        }
+        location = /status {
+            stub_status;
+        }
+    }
+}
