@@ -1,10 +1,9 @@
 package render
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -203,22 +202,21 @@ func TestContradictionsAreRefused(t *testing.T) {
 	refuses(t, mistakes)
 }
 
-// A rule of _validate.tpl that no case breaks may be one that nothing breaks.
+// A rule of _validate-*.tpl that no case breaks may be one that nothing breaks.
 func TestEveryRuleIsBroken(t *testing.T) {
 	slowtest.Skip(t)
 	t.Parallel()
-	template, err := os.ReadFile(filepath.Join(chart.Dir(), "templates", "_validate.tpl"))
-	require.NoError(t, err)
-	rules := regexp.MustCompile(`append \$wrong (?:\(printf )?"((?:[^"\\]|\\.)*)"`).FindAllSubmatch(template, -1)
+	template := strings.Join(slices.Collect(maps.Values(templates(t))), "")
+	rules := regexp.MustCompile(`append \$wrong (?:\(printf )?"((?:[^"\\]|\\.)*)"`).FindAllStringSubmatch(template, -1)
 	require.NotEmpty(t, rules)
-	require.Len(t, rules, strings.Count(string(template), "append $wrong"), "a rule whose message this test can't read")
+	require.Len(t, rules, strings.Count(template, "append $wrong"), "a rule whose message this test can't read")
 
 	var said strings.Builder
 	for _, mistake := range mistakes {
 		said.WriteString(mistake.err(t).Error())
 	}
 	for _, rule := range rules {
-		message := strings.NewReplacer(`\"`, `"`).Replace(string(rule[1]))
+		message := strings.NewReplacer(`\"`, `"`).Replace(rule[1])
 		pattern := regexp.MustCompile(`%[dsqv]`).ReplaceAllString(regexp.QuoteMeta(message), `.*?`)
 		assert.Regexp(t, pattern, said.String(), "no case breaks this rule")
 		assert.Regexp(t, `^[%a-zA-Z0-9_.]+: .*;? (set|remove|add|lower|write|give) |^%s: the label|; %s$`, message, "the message begins with the key and ends with the fix")
@@ -237,14 +235,12 @@ func TestAllMistakesAreSaidAtOnce(t *testing.T) {
 // What config may not say. Anything else may be said.
 func TestConfigMayNotContradictTheChart(t *testing.T) {
 	t.Parallel()
-	template, err := os.ReadFile(filepath.Join(chart.Dir(), "templates", "_validate.tpl"))
-	require.NoError(t, err)
-	_, table, _ := bytes.Cut(template, []byte("Settings that `config` cannot contain"))
-	paths := regexp.MustCompile(`(?m)^  "([a-z0-9_.]+)" "`).FindAllSubmatch(table, -1)
+	_, table, _ := strings.Cut(templates(t)["_validate-server.tpl"], "Settings that `config` cannot contain")
+	paths := regexp.MustCompile(`(?m)^  "([a-z0-9_.]+)" "`).FindAllStringSubmatch(table, -1)
 	require.NotEmpty(t, paths)
 	tested := map[string]refusal{}
 	for _, match := range paths {
-		path := string(match[1])
+		path := match[1]
 		// null and false count too: they would be merged over what the chart says.
 		for _, value := range []string{"1", "false", "text"} {
 			values := "config: "
