@@ -27,6 +27,8 @@ func TestFilters(t *testing.T) {
 		`n = "7"`:                          where("n").Is("7"),
 		`n = -7`:                           where("n").Between(-7, -7),
 		`n = 9007199254740993`:             where("n").Is(9007199254740993),
+		`n = 9007199254740992`:             where("n").Is(9007199254740992), // as a range, it would find the next one too
+		`city = 's-Hertogenbosch`:          where("city").Is("'s-Hertogenbosch"),
 		`n = 1.5`:                          where("n").Is(1.5),
 		`yes = true`:                       where("yes").Is(true),
 		`name = Infinity`:                  where("name").Is("Infinity"),
@@ -103,6 +105,7 @@ func TestFiltersRefused(t *testing.T) {
 		`(lang = en`:            "at 11: a ) is missing",
 		`lang = en)`:            `")" at 10`,
 		`lang = "en`:            "the text that begins at 8 is not closed",
+		`lang != 'en'`:          "at 9: text goes in double quotes",
 		`n > big`:               `at 5: "big" is neither a number nor a time`,
 		`n in 5`:                "at 6: a list begins with [",
 		`n in [5`:               "at 8: a list continues with , or ends with ]",

@@ -235,6 +235,10 @@ func (p *filterParser) operand() (filterToken, error) {
 	if !t.quoted && (t.symbol || t.text == "") {
 		return t, fmt.Errorf("at %d: a value is missing", t.at)
 	}
+	// With the quotes as part of the word, lang != 'en' would match every document.
+	if !t.quoted && len(t.text) > 1 && strings.HasPrefix(t.text, "'") && strings.HasSuffix(t.text, "'") {
+		return t, fmt.Errorf("at %d: text goes in double quotes, not in single ones: %s", t.at, t.text)
+	}
 	return t, nil
 }
 
@@ -266,12 +270,12 @@ func (p *filterParser) value() (any, error) {
 // oneOf matches one of the values. The server never finds a whole number that was stored as a double, as many writers of
 // parquet do, by its value, but it does by a range.
 func oneOf(field vector.FilterField, values []any) vector.Filter {
-	const exact = 1 << 53 // up to which ranges tell all integers apart
+	const exact = 1 << 53 // below which ranges tell all integers apart
 	filters := make([]vector.Filter, len(values))
 	for i, value := range values {
 		whole, is := value.(int64)
 		switch {
-		case is && whole <= exact && whole >= -exact:
+		case is && whole < exact && whole > -exact:
 		case len(values) == 1:
 			return field.Is(value)
 		default:
