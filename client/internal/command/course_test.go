@@ -167,6 +167,31 @@ func TestAnExportContinues(t *testing.T) {
 	}
 }
 
+func TestAnExportContinuesOnlyItsOwnRows(t *testing.T) {
+	cluster := qdranttest.Start(t, 1, qdranttest.Options{})
+	d := desk{t: t, target: cluster.Target()}
+	lines, out := filepath.Join(t.TempDir(), "rows.jsonl"), filepath.Join(t.TempDir(), "out.fbin")
+	writeLines(t, lines, randomVectors(300, 4))
+	d.does("load", lines, "--collection", "docs")
+	args := []string{"export", "docs", out, "--no-payload", "--no-ids", "--page-size", "50"}
+	interrupt := func() {
+		defer cluster.Server(0).FailCalls(qdranttest.CallFault{Method: "Scroll", Code: codes.PermissionDenied, Message: "no", After: 3})()
+		require.Contains(t, d.run(append(args, "--restart")...).err, "150 rows are written")
+	}
+
+	interrupt()
+	require.NoError(t, os.Truncate(out, 100))
+	assert.Contains(t, d.run(args...).err, "--restart starts over", "the file is shorter")
+
+	interrupt()
+	require.NoError(t, os.Remove(out))
+	assert.Contains(t, d.run(args...).err, "--restart starts over", "the file is gone")
+
+	interrupt()
+	require.Contains(t, d.run("export", "docs", out, "--no-payload", "--restart").err, "fbin has no ids")
+	assert.NoFileExists(t, out+".progress", "another export has replaced the file")
+}
+
 func TestLoadQueryInspectOfRealServers(t *testing.T) {
 	cluster := qdrantprocess.Start(t, 2, qdrantprocess.Options{APIKey: "secret"})
 	course(desk{t: t, target: "static:///" + strings.Join(cluster.GRPC(), ","), env: map[string]string{"QDRANT_API_KEY": "secret"}})

@@ -82,7 +82,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	}}
 	record := path + ".progress"
 	if format != vectorfile.Parquet && !e.restart {
-		if progress, err = progress.resume(record); err != nil {
+		if progress, err = progress.resume(record, path); err != nil {
 			return err
 		}
 	}
@@ -99,6 +99,12 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 				return err
 			}
 			columns.Add(document.Payload)
+		}
+	}
+	// The file is replaced, so an earlier checkpoint would count rows that it no longer has.
+	if progress.At.Rows == 0 {
+		if err := os.Remove(record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
 		}
 	}
 	out, err := vectorfile.Create(path, format, dimension, columns, e.file, progress.At)

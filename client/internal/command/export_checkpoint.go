@@ -47,7 +47,7 @@ func (s exportSubject) unversioned() string {
 }
 
 // resume returns the progress of an earlier export with the same parameters, or p.
-func (p exported) resume(record string) (exported, error) {
+func (p exported) resume(record, path string) (exported, error) {
 	content, err := os.ReadFile(record)
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, nil
@@ -65,6 +65,16 @@ func (p exported) resume(record string) (exported, error) {
 	was := cmp.Or(before.Command, before.Subject.unversioned())
 	if was != p.Subject.unversioned() || before.Version > 0 && before.Subject.Format != p.Subject.Format {
 		return p, fmt.Errorf("%s belongs to an export of something else (%s); --restart starts over", record, was)
+	}
+	if before.At.Rows == 0 {
+		return p, nil
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return p, fmt.Errorf("continuing an earlier export: %w; --restart starts over", err)
+	}
+	if info.Size() < before.At.Bytes {
+		return p, fmt.Errorf("%s has %d bytes, but the earlier export wrote %d; --restart starts over", path, info.Size(), before.At.Bytes)
 	}
 	p.Next, p.At = before.Next, before.At
 	return p, nil

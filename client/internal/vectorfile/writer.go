@@ -175,8 +175,8 @@ func exact(value any) any {
 	return value
 }
 
-// Flush writes everything to the file and returns the position, from which another Writer can continue.
-func (w *Writer) Flush() (Position, error) { return w.at, w.out.Flush() }
+// Flush writes everything to the disk and returns the position, from which another Writer can continue.
+func (w *Writer) Flush() (Position, error) { return w.at, errors.Join(w.out.Flush(), w.file.Sync()) }
 
 // Close completes the file.
 func (w *Writer) Close() error {
