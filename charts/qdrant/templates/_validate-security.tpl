@@ -49,6 +49,9 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- if .EmptyAuth -}}
+{{- $wrong = append $wrong "auth: the section is empty, which discards the API key of other values files, and the server would accept every request; remove the line, or write auth: {}" -}}
+{{- end -}}
 {{- if and $v.auth.generate $v.auth.existingSecret -}}
 {{- $wrong = append $wrong "auth.generate: conflicts with auth.existingSecret; set only one of them" -}}
 {{- end -}}

@@ -1,11 +1,12 @@
 {{/*
 Replaces .Values with a complete copy that has only today's keys. Every template begins with it, and the first one does the work.
-It also sets .Deprecated, the lines for the notes, and .Conflicts, the messages for qdrant.validate.
+It also sets .Deprecated, the lines for the notes, and .Conflicts and .EmptyAuth for qdrant.validate.
 */}}
 {{- define "qdrant.values" -}}
 {{- if not (hasKey . "Deprecated") -}}
 {{- $_ := set . "Values" (deepCopy .Values) -}}
 {{- $defaults := .Files.Get "defaults.json" | fromJson -}}
+{{- $_ := kindIs "invalid" .Values.auth | set . "EmptyAuth" -}}
 {{- include "qdrant.values.fill" (dict "values" .Values "keys" $defaults) -}}
 {{- include "qdrant.values.deprecated" (dict "root" . "behavior" $defaults.autoscaling.keys.behavior.default) -}}
 {{- end -}}
