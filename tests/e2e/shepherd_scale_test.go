@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/workload"
@@ -112,13 +113,7 @@ func TestShepherdScaling(t *testing.T) {
 			assert.ErrorContains(t, err, "guard")
 		}
 		step(t, "and without the guard nothing is lost either", func() {
-			state, err := c.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-shepherd", metav1.GetOptions{})
-			require.NoError(t, err)
-			if state.Data == nil {
-				state.Data = map[string]string{}
-			}
-			state.Data["guard"] = "off"
-			_, err = c.CoreV1().ConfigMaps(d.namespace).Update(t.Context(), state, metav1.UpdateOptions{})
+			_, err := c.CoreV1().ConfigMaps(d.namespace).Patch(t.Context(), "q-shepherd", types.MergePatchType, []byte(`{"data":{"guard":"off"}}`), metav1.PatchOptions{})
 			require.NoError(t, err)
 			d.shrink(t, func() error { return d.scale(t.Context(), 1) })
 			d.awaitPods(t, 1, timeouts.Drained)

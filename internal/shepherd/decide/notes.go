@@ -12,20 +12,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
-// Note is something that an operator should know. It is reported once in the log, as an Event, in status and in a metric
-// until it is over.
-type Note struct {
-	// Reason is one word in upper camel case, Text a sentence in lower case.
-	Reason string
-	Text   string
-	// Subject tells notes of one reason apart whose texts may change, for example because they have numbers. Without a
-	// subject, each text is a note of its own.
-	Subject string
-	// Warning is true if an operator may have to act.
-	Warning bool
-	// Count is how many shards the note is about; 0 if it is not about shards.
-	Count int
-}
+// Note is something that an operator should know.
+type Note = protocol.Note
 
 // Reasons of notes.
 const (
@@ -64,7 +52,7 @@ const (
 // its volume, and the whole cluster may be starting.
 const slowStart = 5 * time.Minute
 
-// needOperators are the verdicts that never end by themselves.
+// needOperator are the verdicts that never end by themselves.
 var needOperator = []protocol.Verdict{protocol.WaitOldVolume, protocol.WaitEmptied, protocol.WaitUnreadable, protocol.WaitUnwritable, protocol.WaitVersion, protocol.WaitScheme, protocol.WaitKey, protocol.WaitClone, protocol.WaitRestore}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.

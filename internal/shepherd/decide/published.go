@@ -3,6 +3,7 @@ package decide
 import (
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -17,9 +18,7 @@ const mostPublished = 500
 func (d Decision) Publishable(f Snapshot) protocol.Decision {
 	out := protocol.Decision{
 		Requests: f.requests(), Held: d.Held, Leaving: d.Goal.Leaving, Lost: d.Goal.Lost, Moves: bounded(d.Plan.Moves), Blocked: bounded(d.Plan.Blocked),
-	}
-	for _, n := range bounded(d.Notes) {
-		out.Notes = append(out.Notes, protocol.Note{Reason: n.Reason, Text: n.Text, Warning: n.Warning})
+		Notes: bounded(d.Notes),
 	}
 	if moves, notes := len(d.Plan.Moves)-len(out.Moves), len(d.Notes)-len(out.Notes); moves+notes > 0 {
 		out.Notes = append(out.Notes, protocol.Note{Reason: Omitted, Text: fmt.Sprintf("%d more moves and %d more notes are not listed", moves, notes)})
@@ -27,21 +26,19 @@ func (d Decision) Publishable(f Snapshot) protocol.Decision {
 	return out
 }
 
-func bounded[T any](list []T) []T { return list[:min(len(list), mostPublished)] }
+func bounded[T any](list []T) []T { return slices.Clip(list[:min(len(list), mostPublished)]) }
 
-// Published returns the decision that tend has stored, with its time. If there is none, or it is old or precedes a request,
-// it returns the decision of a tend without history, and no time.
+// Published returns the decision that tend has stored, with its time. If there is none, or it is old or precedes a request
+// or an outage, it returns the decision of a tend without history, and no time.
 func Published(f Snapshot, p topology.ClusterState, s Settings) (Decision, time.Time) {
 	stored := protocol.ParseDecision(f.State[protocol.KeyDecision])
-	if p.At.Sub(stored.At) >= protocol.DecisionLife || stored.Requests != f.requests() {
+	held, _ := unclear(f, p)
+	if p.At.Sub(stored.At) >= protocol.DecisionLife || stored.Requests != f.requests() || held != "" && stored.Held == "" {
 		return Next(f, p, History{}, s), time.Time{}
 	}
 	d := Decision{
 		Goal: plan.Goal{Leaving: stored.Leaving, Lost: stored.Lost, Zones: zones(f, p)},
-		Plan: plan.Plan{Moves: stored.Moves, Blocked: stored.Blocked}, Held: stored.Held,
-	}
-	for _, n := range stored.Notes {
-		d.Notes = append(d.Notes, Note{Reason: n.Reason, Text: n.Text, Warning: n.Warning})
+		Plan: plan.Plan{Moves: stored.Moves, Blocked: stored.Blocked}, Held: stored.Held, Notes: stored.Notes,
 	}
 	return d, stored.At
 }
@@ -49,6 +46,9 @@ func Published(f Snapshot, p topology.ClusterState, s Settings) (Decision, time.
 // requests hashes what operators ask for, so that a script that scales and then reads the status never sees "nothing to do"
 // from before.
 func (f Snapshot) requests() uint32 {
-	set := f.StatefulSet
-	return crc32.ChecksumIEEE(fmt.Appendln(nil, set.UID, set.Replicas, set.Paused, f.State[protocol.KeyScale], f.State[protocol.KeyReplace], f.State[protocol.KeyAcceptLoss]))
+	all := []any{f.StatefulSet.UID, f.StatefulSet.Replicas, f.StatefulSet.Paused}
+	for _, key := range []string{protocol.KeyScale, protocol.KeyReplace, protocol.KeyAcceptLoss, protocol.KeyAcceptOverwrite} {
+		all = append(all, f.State[key])
+	}
+	return crc32.ChecksumIEEE(fmt.Appendln(nil, all...))
 }

@@ -18,3 +18,18 @@ func TestALargeDecisionFitsTheConfigMap(t *testing.T) {
 	assert.Less(t, len(d.String()), 1<<18)
 	assert.Equal(t, []protocol.Note{{Reason: Omitted, Text: "9500 more moves and 0 more notes are not listed"}}, d.Notes)
 }
+
+func TestADecisionFromBeforeAnOutageIsNotShown(t *testing.T) {
+	t.Parallel()
+	s := wellScene(3)
+	stored := Next(s.f, s.State(), s.h, Settings{}).Publishable(s.f)
+	stored.At = now
+	s.f.State = map[string]string{protocol.KeyDecision: stored.String()}
+	_, at := Published(s.f, s.State(), Settings{})
+	assert.Equal(t, now, at)
+	s.Silence(0)
+	s.Silence(1)
+	d, at := Published(s.f, s.State(), Settings{})
+	assert.Zero(t, at)
+	assert.NotEmpty(t, d.Held)
+}

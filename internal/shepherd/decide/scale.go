@@ -31,11 +31,11 @@ func scaleDown(f Snapshot, p topology.ClusterState) (bool, []Note) {
 	return true, []Note{{Reason: Scaling, Text: fmt.Sprintf("scaling down from %s: the pods above are drained first, and run until then", f.Scale)}}
 }
 
-// desiredFor is how long a desired number of the autoscaler holds after it was last seen. The autoscaler tries every 15 seconds, and
+// desiredFor is how long a desired replica count of the autoscaler holds after it was last seen. The autoscaler tries every 15 seconds, and
 // shows none while it lacks metrics; shards must not move back and forth with each gap.
 const desiredFor = 2 * time.Minute
 
-// desiredReplicas is the last desired number of the autoscaler, and when it was seen.
+// desiredReplicas is the last desired replica count of the autoscaler, and when it was seen.
 type desiredReplicas struct {
 	pods int
 	at   time.Time

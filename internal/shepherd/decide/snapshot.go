@@ -30,7 +30,7 @@ type Snapshot struct {
 	// Scale is what an operator has asked for with `shepherd scale`; zero if there is no such request.
 	Scale protocol.ScaleRequest
 	// DesiredReplicas is the smaller number of pods that the autoscaler wants and that the guard has refused; 0 if there is none.
-	// NoWish says why the autoscaler could not be read.
+	// NoAutoscaler says why the autoscaler could not be read.
 	DesiredReplicas int
 	NoAutoscaler    string
 	// PendingReplacements are copies that shepherd made to replace others that still exist.

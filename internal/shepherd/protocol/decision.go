@@ -31,11 +31,19 @@ type Decision struct {
 	Notes    []Note                     `json:"notes,omitempty"`
 }
 
-// Note is something that an operator should know.
+// Note is something that an operator should know. It is reported once in the log, as an Event, in status and in a metric
+// until it is over.
 type Note struct {
-	Reason  string `json:"reason"`
-	Text    string `json:"text"`
-	Warning bool   `json:"warning"`
+	// Reason is one word in upper camel case, Text a sentence in lower case.
+	Reason string `json:"reason"`
+	Text   string `json:"text"`
+	// Subject tells notes of one reason apart whose texts may change, for example because they have numbers. Without a
+	// subject, each text is a note of its own.
+	Subject string `json:"-"`
+	// Warning is true if an operator may have to act.
+	Warning bool `json:"warning"`
+	// Count is how many shards the note is about; 0 if it is not about shards.
+	Count int `json:"-"`
 }
 
 // String returns the value of KeyDecision.

@@ -19,7 +19,7 @@ type Guard struct {
 	Deletable string
 }
 
-// Write changes the keys of the guard. Before the first cluster state, no number of replicas is known, and the last one
+// Write changes the keys of the guard. Before the first observation, no number of replicas is known, and the last one
 // stays.
 func (g Guard) Write(data map[string]string) {
 	data[KeyWhole], data[KeyReason] = strconv.FormatBool(g.Whole), g.Reason

@@ -16,7 +16,7 @@ import (
 // knows that one of the two is surplus.
 const KeyPendingReplacements = "made"
 
-// ParsePendingReplacements parses lines of KeyMade. It skips a line that it cannot read: one copy is then taken as wanted.
+// ParsePendingReplacements parses lines of KeyPendingReplacements. It skips a line that it cannot read: one copy is then taken as wanted.
 func ParsePendingReplacements(text string) plan.PendingReplacements {
 	made := plan.PendingReplacements{}
 	for line := range strings.Lines(text) {
@@ -37,7 +37,7 @@ func ParsePendingReplacements(text string) plan.PendingReplacements {
 	return made
 }
 
-// FormatPendingReplacements is the inverse of ParseMade.
+// FormatPendingReplacements is the inverse of ParsePendingReplacements.
 func FormatPendingReplacements(made plan.PendingReplacements) string {
 	var lines []string
 	for shard, copies := range made {

@@ -9,7 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// Replacement is a request to replace a peer and the claims of its pod. The steps follow from the snapshot at each observation:
+// Replacement is a request to replace a peer and the claims of its pod. The steps follow from each observation:
 //
 //  1. The peer is drained while it runs. If it does not answer, there must be proof that it does not run.
 //  2. Its data claim is marked as retired, and its pod is deleted. The sidecar holds the stop.

@@ -36,7 +36,7 @@ type Volume struct {
 	Starts int
 	// Founding is true if a founding was announced on the volume.
 	Founding bool
-	// Survived is the last decision by which the peer on the volume became the only voter, as kube.Survivor.Asked; 0 if
+	// Survived is the last decision by which the peer on the volume became the only voter, as protocol.Survivor.Asked; 0 if
 	// there is none.
 	Survived int64
 	// Restored is the last restore for which the volume was adapted, as kube.Restored.ID; empty if there is none.

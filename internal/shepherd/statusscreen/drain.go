@@ -17,7 +17,7 @@ type Drain struct {
 	Bytes    int64 `json:"bytes"`
 	// Blocked has the causes for which replicas cannot move now, sorted; see plan.Cause.
 	Blocked []string `json:"blocked,omitempty"`
-	// Seconds is the expected time of the transfers, one after another at tend.AssumedSpeed. It is 0 while the drain is
+	// Seconds is the expected time of the transfers, one after another at decide.AssumedSpeed. It is 0 while the drain is
 	// blocked, or while tend changes nothing.
 	Seconds int `json:"seconds,omitempty"`
 }

@@ -36,9 +36,9 @@ type Status struct {
 	// DecidedAt is when tend made the decision in Drain, Held, Next and Notes; zero if they are an estimate.
 	DecidedAt time.Time `json:"decidedAt,omitzero"`
 	// Held is why nothing would be changed now.
-	Held  string `json:"held,omitempty"`
-	Next  []Move `json:"next"`
-	Notes []Note `json:"notes"`
+	Held  string        `json:"held,omitempty"`
+	Next  []Move        `json:"next"`
+	Notes []decide.Note `json:"notes"`
 }
 
 // StatefulSet describes the StatefulSet of the pods.
@@ -102,13 +102,6 @@ type Move struct {
 	Why   string    `json:"why"`
 }
 
-// Note is something that a person should know.
-type Note struct {
-	Reason  string `json:"reason"`
-	Text    string `json:"text"`
-	Warning bool   `json:"warning"`
-}
-
 // MakeStatus summarizes a situation. permit is the pod that holds the stop permit.
 func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState, o decide.Decision) Status {
 	s := Status{
@@ -123,7 +116,7 @@ func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState,
 		Drain:       drain(p, o),
 		Held:        o.Held,
 		Next:        moves(p, o.Plan.Moves),
-		Notes:       notes(o.Notes),
+		Notes:       append([]decide.Note{}, o.Notes...),
 	}
 	s.Whole, s.NotWhole = f.Whole(p)
 	if ok, _ := p.Quorum(); ok {
@@ -133,9 +126,9 @@ func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState,
 		switch {
 		case silent.Err == "":
 		case silent.Cause == topology.RefusedKey:
-			s.Notes = append(s.Notes, Note{"NoAnswer", fmt.Sprintf("%s refuses the API key: %s", silent.Pod, silent.Err), true})
+			s.Notes = append(s.Notes, decide.Note{Reason: "NoAnswer", Warning: true, Text: fmt.Sprintf("%s refuses the API key: %s", silent.Pod, silent.Err)})
 		default:
-			s.Notes = append(s.Notes, Note{"NoAnswer", fmt.Sprintf("%s does not answer: %s", silent.Pod, silent.Err), true})
+			s.Notes = append(s.Notes, decide.Note{Reason: "NoAnswer", Warning: true, Text: fmt.Sprintf("%s does not answer: %s", silent.Pod, silent.Err)})
 		}
 	}
 	return s
@@ -355,14 +348,6 @@ func moves(p topology.ClusterState, planned []plan.Move) []Move {
 			move.To = call(p, m.To)
 		}
 		list = append(list, move)
-	}
-	return list
-}
-
-func notes(from []decide.Note) []Note {
-	list := []Note{}
-	for _, n := range from {
-		list = append(list, Note{n.Reason, n.Text, n.Warning})
 	}
 	return list
 }

@@ -60,7 +60,7 @@ func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) 
 		l.failed(ctx, m, fmt.Sprintf("%d %s", answer.Status, answer.Message))
 		return false
 	case err != nil:
-		// It is unknown whether the cluster has accepted the move; the next cluster states will show it. This happens
+		// It is unknown whether the cluster has accepted the move; the next observations will show it. This happens
 		// during the election of another leader, when the server stops waiting for its consensus.
 		l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, err.Error())
 	}

@@ -144,7 +144,7 @@ func (r *reporter) reportMore(ctx context.Context, reason string, more int, leve
 		return
 	}
 	r.said[subject{aboutNotes, reason}] = reason
-	r.record(ctx, level, reason, fmt.Sprintf("and %d more like these; shepherd status has them all", more))
+	r.record(ctx, level, reason, fmt.Sprintf("and %d more like these; see shepherd status", more))
 }
 
 // forgetNotes logs which recorded notes are over.

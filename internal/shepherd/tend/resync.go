@@ -34,7 +34,7 @@ const (
 
 // lagDetector is what is known of lasting disagreements.
 type lagDetector struct {
-	// disagreements are the present doubts, and since when there are.
+	// disagreements has when each current one was first seen.
 	disagreements map[topology.Doubt]time.Time
 	// leader and term are those of the readings: what a peer lacks of one leader says nothing about the next one.
 	leader clusterapi.PeerID

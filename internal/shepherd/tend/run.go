@@ -41,7 +41,7 @@ func Run(ctx context.Context, options Options) error {
 	}
 }
 
-// loop holds state between observations. It may be lost at any time: it serves confirmation, metrics and logs only.
+// loop holds state between observations. It may be lost at any time: a new leader observes and confirms again.
 type loop struct {
 	options  Options
 	observer *topology.Observer

@@ -49,7 +49,7 @@ type record struct {
 
 type claimRecord struct {
 	Labels map[string]string `json:"labels,omitempty"`
-	// Version is the value of kube.AnnotationVersion.
+	// Version is the value of protocol.AnnotationVersion.
 	Version string                           `json:"version,omitempty"`
 	Spec    corev1.PersistentVolumeClaimSpec `json:"spec"`
 }
