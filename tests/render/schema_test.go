@@ -85,7 +85,7 @@ func TestNullMeansTheDefault(t *testing.T) {
 	require.NoError(t, err)
 	found := 0
 	for _, key := range declared(t) {
-		if slices.Contains(key.JSONTypes, "null") || key.Path == "auth" { // see mistakes
+		if slices.Contains(key.JSONTypes, "null") {
 			continue
 		}
 		found++

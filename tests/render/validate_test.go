@@ -18,7 +18,7 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
-	"an empty auth section":       {values: "auth:\n  # revision: 2\n", want: []string{"auth: the section is empty"}},
+	"an empty auth section":       {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
 	"a name that is too long":     {values: `fullnameOverride: ` + strings.Repeat("a", 53), want: []string{"fullnameOverride: ", "the maximum is 52; set fullnameOverride to a shorter name"}},
 	"a name that is no Service's": {values: `fullnameOverride: 1-qdrant`, want: []string{"fullnameOverride: ", "set fullnameOverride to a name that starts with a letter"}},
 	"labels of the selector":      {values: `commonLabels: {app: other}`, want: []string{"commonLabels: the label app ", "; remove it"}},

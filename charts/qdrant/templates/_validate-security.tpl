@@ -49,7 +49,7 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- if .EmptyAuth -}}
+{{- if and .EmptyAuth (include "qdrant.replicas.live" .) -}}
 {{- $wrong = append $wrong "auth: the section is empty, which discards the API key of other values files, and the server would accept every request; remove the line, or write auth: {}" -}}
 {{- end -}}
 {{- if and $v.auth.generate $v.auth.existingSecret -}}
