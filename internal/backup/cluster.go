@@ -60,18 +60,47 @@ func ask[T any](ctx context.Context, clients []*clusterapi.Client, call func(*cl
 	return answers, cmp.Or(errs...)
 }
 
-func (c Cluster) members(ctx context.Context) (members, error) {
+// views returns what each peer that answers reports of the cluster, and the error of one that does not.
+func (c Cluster) views(ctx context.Context) (map[*clusterapi.Client]clusterapi.Cluster, error) {
 	views, err := ask(ctx, c.Seeds, (*clusterapi.Client).Cluster)
 	if len(views) == 0 {
-		return members{}, err
+		return nil, err
 	}
 	if c.Reach == nil {
 		if err := oneCluster(views); err != nil {
-			return members{}, err
+			return nil, err
 		}
 	}
 	more, moreErr := ask(ctx, c.others(views), (*clusterapi.Client).Cluster)
 	maps.Copy(views, more)
+	return views, cmp.Or(moreErr, err)
+}
+
+// Peers returns the peers that answer. They need not be a majority, because a seed may be the address of a Service.
+func (c Cluster) Peers(ctx context.Context) (peers clusterapi.Peers, err error) {
+	views, err := c.views(ctx)
+	seen := map[clusterapi.PeerID]bool{}
+	for client, view := range views {
+		if seen[view.PeerID] || view.Enabled && !view.Consensus.Working() {
+			continue
+		}
+		at := len(peers.Clients)
+		if view.Raft.Leader == view.PeerID {
+			at = 0
+		}
+		seen[view.PeerID], peers.Clients, peers.Size = true, slices.Insert(peers.Clients, at, client), max(1, peers.Size, len(view.Peers))
+	}
+	if len(peers.Clients) == 0 {
+		return peers, cmp.Or(err, errors.New("no peer takes part in the consensus"))
+	}
+	return peers, nil
+}
+
+func (c Cluster) members(ctx context.Context) (members, error) {
+	views, err := c.views(ctx)
+	if len(views) == 0 {
+		return members{}, err
+	}
 	for leader, own := range views {
 		m := members{clients: map[clusterapi.PeerID]*clusterapi.Client{}, leader: leader, size: max(1, len(own.Peers)), single: !own.Enabled}
 		// A leader that is cut off still names itself, so a majority has to.
@@ -84,7 +113,7 @@ func (c Cluster) members(ctx context.Context) (members, error) {
 			return m, nil
 		}
 	}
-	return members{}, errors.Join(errors.New("no majority of the peers answers and follows one leader"), cmp.Or(moreErr, err))
+	return members{}, errors.Join(errors.New("no majority of the peers answers and follows one leader"), err)
 }
 
 // oneCluster refuses servers that have no peer in common. Each step could otherwise ask another cluster, and miss collections.

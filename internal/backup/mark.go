@@ -8,10 +8,11 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // markField in the metadata of a collection has its mark.
-const markField = "shepherd-restore"
+const markField = protocol.RestoreMark
 
 // mark shows that a restore has created a collection, and how far it has come. It is part of the request that creates
 // the collection, so a restore never takes somebody else's collection for its own.

@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // TakeOptions configure a backup.
@@ -126,11 +127,12 @@ func (t *taker) take(ctx context.Context) error {
 	}
 }
 
-// wanted reports whether a collection is neither excluded nor has failed.
+// wanted reports whether a collection is neither excluded nor has failed. The ids of tokens are left out, so that a restore
+// revives no revoked token.
 func (t *taker) wanted(collection string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.failed[collection] == "" && !t.Exclude.Match(collection)
+	return t.failed[collection] == "" && !t.Exclude.Match(collection) && collection != protocol.TokenCollection
 }
 
 func (t *taker) fail(collection string, err error) {

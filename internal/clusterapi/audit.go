@@ -26,6 +26,7 @@ type Record struct {
 // AuditQuery selects entries of the audit log.
 type AuditQuery struct {
 	From time.Time `json:"time_from,omitzero"`
+	To   time.Time `json:"time_to,omitzero"`
 	// Limit is from 1 to 10,000.
 	Limit int `json:"limit"`
 	// Filters are exact values by the JSON names of Record.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // createSmall creates collections of one point. Each has the alias NAME-live.
@@ -32,6 +33,14 @@ func refusing(text string, status int) fault {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.WriteHeader(status)
 	}
+}
+
+func TestTheIDsOfTokensAreNotBackedUp(t *testing.T) {
+	t.Parallel()
+	f, source := newFolder(t, startStore(t)), startServers(t, 1, qdrantprocess.Options{Single: true})
+	source.createSmall(t, "orders")
+	source.createSmall(t, protocol.TokenCollection)
+	assert.Contains(t, f.works(t, "backup", source.flag), "is complete: 1 collections")
 }
 
 func TestTwoClustersOnOnePrefix(t *testing.T) {

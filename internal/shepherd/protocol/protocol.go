@@ -6,3 +6,12 @@ package protocol
 // SyncPath is where the sidecar writes all changes of the data volume to its device. The server acknowledges a write before
 // it syncs its log (lib/wal/src/segment.rs), so a snapshot of the device could lack the writes of the last seconds.
 const SyncPath = "/sync"
+
+// TokenCollection is the collection with the ids of the tokens that are not revoked.
+const TokenCollection = "shepherd-tokens"
+
+// RestoreMark is in the metadata of a collection until its restore has finished.
+const RestoreMark = "shepherd-restore"
+
+// AuditPath is where the sidecar searches the audit log of its pod, on the port of its metrics.
+const AuditPath = "/audit/v1"

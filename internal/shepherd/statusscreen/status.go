@@ -11,6 +11,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -122,6 +123,7 @@ func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState,
 	if ok, _ := p.Quorum(); ok {
 		s.Leader, s.Term = leader(p)
 	}
+	s.Notes = append(s.Notes, protocol.FeatureNotes(f.State)...)
 	for _, silent := range p.Silent {
 		switch {
 		case silent.Err == "":
