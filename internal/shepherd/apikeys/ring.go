@@ -158,3 +158,11 @@ func (f file) key() (string, error) {
 	}
 	return key, nil
 }
+
+// Keys returns the API key, followed by the alternative key if there is one.
+func (r *Ring) Keys() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_ = r.readAgain() // the keys that it has stay in use
+	return slices.Clone(r.keys)
+}
