@@ -1,0 +1,132 @@
+package expiry
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+const recordVersion = 1
+
+// Erasure is one line of a record: the points to delete, again after each restore.
+type Erasure struct {
+	Version int       `json:"version"`
+	Time    time.Time `json:"time"`
+	// Where has the payload fields that must all match.
+	Where       map[string]string `json:"where"`
+	Collections []string          `json:"collections"`
+}
+
+// NewErasure parses conditions of the form FIELD=VALUE.
+func NewErasure(where, collections []string, now time.Time) (Erasure, error) {
+	e := Erasure{Version: recordVersion, Time: now.UTC().Truncate(time.Second), Where: map[string]string{}, Collections: collections}
+	for _, condition := range where {
+		field, value, _ := strings.Cut(condition, "=")
+		if field != strings.TrimSpace(field) || value != strings.TrimSpace(value) {
+			return e, fmt.Errorf("the condition %q has spaces around a part; write FIELD=VALUE", condition)
+		}
+		if _, twice := e.Where[field]; twice {
+			return e, fmt.Errorf("field %s is named twice; erase one subject at a time", field)
+		}
+		e.Where[field] = value
+	}
+	return e, e.validate()
+}
+
+func (e Erasure) validate() error {
+	for field, value := range e.Where {
+		if field == "" || value == "" {
+			return fmt.Errorf("the condition %q is incomplete; write FIELD=VALUE", field+"="+value)
+		}
+	}
+	switch {
+	case e.Version != recordVersion:
+		return fmt.Errorf("it has version %d; use the shepherd that wrote it", e.Version)
+	case len(e.Where) == 0:
+		return errors.New("without a condition, every point would be deleted; name the subject with --where FIELD=VALUE")
+	case len(e.Collections) == 0 || slices.Contains(e.Collections, ""):
+		return errors.New("a collection is missing; name each with --collection")
+	}
+	return nil
+}
+
+// ParseRecord reads all erasures of a record, so that a damaged one is refused before anything is deleted.
+func ParseRecord(text []byte) (list []Erasure, err error) {
+	for lines := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff")))); ; {
+		var e Erasure
+		if err = lines.Decode(&e); errors.Is(err, io.EOF) {
+			break
+		} else if err == nil {
+			err = e.validate()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("entry %d of the record, which must be JSON in UTF-8: %w", len(list)+1, err)
+		}
+		list = append(list, e)
+	}
+	if len(list) == 0 {
+		return nil, errors.New("the record is empty; kubectl exec passes standard input only with -i")
+	}
+	return list, nil
+}
+
+// filter matches a value such as 42 as a text and as a number, unless strict mode allows only the type of the index.
+func (e Erasure) filter(c collection) clusterapi.Object {
+	var all []clusterapi.Object
+	for field, text := range e.Where {
+		values := []any{text}
+		if number, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(number, 10) == text {
+			switch {
+			case c.strict["unindexed_filtering_retrieve"] != false && c.strict["unindexed_filtering_update"] != false:
+				values = append(values, number)
+			case c.indexType(field) == "integer":
+				values = []any{number}
+			}
+		}
+		var either []clusterapi.Object
+		for _, value := range values {
+			either = append(either, clusterapi.Object{"key": field, "match": clusterapi.Object{"value": value}})
+		}
+		all = append(all, clusterapi.Object{"should": either})
+	}
+	return clusterapi.Object{"must": all}
+}
+
+// Erase deletes the subject's points from one collection, and checks that no replica has any. A dry run counts them.
+func (e Erasure) Erase(ctx context.Context, peers clusterapi.Peers, name string, dryRun bool) (points int, err error) {
+	c, err := open(ctx, peers.First(), name)
+	if err != nil {
+		return 0, err
+	}
+	filter := e.filter(c)
+	if dryRun || c.Config.Child("params")["sharding_method"] == "custom" && c.shardKeys == nil { // it has no shard
+		return c.count(ctx, filter)
+	}
+	if points, err = c.delete(ctx, filter); err != nil {
+		return points, err
+	}
+	// A read misses the points that only another replica has, and those that prevent_unoptimized hides.
+	if err := c.peer.DeleteMatching(ctx, name, c.shardKeys, filter); err != nil {
+		return points, err
+	}
+	err = peers.EachReplica(ctx, name, func(peer *clusterapi.Client, shard clusterapi.ShardID) error {
+		page, err := peer.ScrollReplica(ctx, name, shard, c.firstPage(filter))
+		if len(page.Points) > 0 {
+			return fmt.Errorf("shard %d at %s has point %v of the subject", shard, peer.URL(), page.Points[0].ID)
+		}
+		return err
+	})
+	if err != nil {
+		return points, fmt.Errorf("%d points are deleted, but the check of the replicas has failed: %w; run the command again", points, err)
+	}
+	return points, nil
+}
