@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	restPort  = "6333"
-	p2pPort   = "6335"
-	watchPort = "6337"
+	restPort    = "6333"
+	p2pPort     = "6335"
+	watchPort   = "6337"
+	metricsPort = "6338"
 	// requestTimeout bounds requests without their own deadline. The server answers the recovery of a shard from a
 	// snapshot only when it is done.
 	requestTimeout = 5 * time.Minute
@@ -67,6 +68,11 @@ func (c Config) Host(pod string) string { return pod + "." + c.Domain }
 
 // URL returns the address of the REST API on any host.
 func (c Config) URL(host string) string { return c.Scheme + "://" + net.JoinHostPort(host, restPort) }
+
+// SidecarURL returns the address at which the sidecar of a pod serves its metrics and the audit log.
+func (c Config) SidecarURL(pod string) string {
+	return "http://" + net.JoinHostPort(c.Host(pod), metricsPort)
+}
 
 // PeerURI returns a function for the address by which peers know the server in a pod, as the server writes it.
 func (c Config) PeerURI(p2pScheme string) func(pod string) string {

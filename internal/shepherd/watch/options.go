@@ -6,7 +6,10 @@ package watch
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
@@ -79,6 +82,9 @@ type Options struct {
 	IdleInterval  time.Duration
 	AskTimeout    time.Duration
 	Log           *slog.Logger
+	// Audit searches the audit log; it may be nil. Collectors are exported beside the sidecar's own metrics.
+	Audit      http.Handler
+	Collectors []prometheus.Collector
 }
 
 // Defaults of Options.

@@ -78,6 +78,10 @@ func answer(response http.ResponseWriter, status int, why string) {
 // serve opens both listeners. The contexts of their requests end with ctx.
 func (w *watcher) serve(ctx context.Context) (*servers, error) {
 	scrapes := http.NewServeMux()
+	w.metrics.registry.MustRegister(w.options.Collectors...)
+	if w.options.Audit != nil {
+		scrapes.Handle("POST "+protocol.AuditPath, w.options.Audit)
+	}
 	scrapes.Handle("GET /metrics", promhttp.HandlerFor(w.metrics.registry, promhttp.HandlerOpts{}))
 	s := &servers{failed: make(chan error, 2)}
 	for _, one := range []struct {
