@@ -5,53 +5,87 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 type auditOptions struct {
 	observeFlags
 	outputFlags
-	request, collection string
-	since               time.Duration
-	limit               int
+	query        audit.Query
+	since, until time.Duration
 }
 
 func (o *auditOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags, &o.outputFlags)
-	f.StringVar(&o.request, "request", "", "request ID (x-request-id), as set by a client, the proxy or shepherd")
-	f.StringVar(&o.collection, "collection", "", "name of a collection")
+	f.StringVar(&o.query.Request, "request", "", "request ID (x-request-id), as set by a client, the proxy or shepherd")
+	f.StringVar(&o.query.Collection, "collection", "", "name of a collection")
+	f.StringVar(&o.query.Subject, "subject", "", "name of the caller's token")
+	f.BoolVar(&o.query.Denied, "denied", false, "show only requests that were refused")
 	f.duration(&o.since, "since", 24*time.Hour, "how far to look back")
-	f.IntVar(&o.limit, "limit", 100, "number of entries, at most 10000")
+	f.duration(&o.until, "until", 0, "leave out entries that are younger than this")
+	f.IntVar(&o.query.Limit, "limit", 100, "number of entries, at most 10000")
 }
 
 func (o *auditOptions) run(ctx context.Context, s *session, _ []string) error {
-	if o.limit < 1 || o.limit > 10_000 {
-		return commandline.Usage("--limit: %d is not from 1 to 10000", o.limit)
+	q := o.query
+	if q.Limit < 1 || q.Limit > audit.MaxLimit {
+		return commandline.Usage("--limit: %d is not from 1 to 10000", q.Limit)
 	}
-	query := clusterapi.AuditQuery{From: time.Now().Add(-o.since), Limit: o.limit, Filters: map[string]string{}}
-	for name, value := range map[string]string{"tracing_id": o.request, "collection": o.collection} {
-		if value != "" {
-			query.Filters[name] = value
-		}
+	if q.From = time.Now().Add(-o.since); o.until > 0 {
+		q.To = time.Now().Add(-o.until)
 	}
 	seen, err := o.observe(ctx, s)
 	if err != nil {
 		return err
 	}
-	for _, member := range seen.state.Members {
-		if member.Answers {
-			records, err := seen.peers.Client(member.Pod).AuditLog(ctx, query)
-			if err != nil {
-				return fmt.Errorf("%w (audit.enabled turns the audit log on)", err)
-			}
-			return o.show(s, auditRecords(records))
+	records, err := []clusterapi.Record{}, errors.New("reading the audit log: no server answers")
+	if i := slices.IndexFunc(seen.state.Members, func(m topology.Member) bool { return m.Answers }); i >= 0 {
+		found, failed := q.AtServer(ctx, seen.peers.Client(seen.state.Members[i].Pod))
+		if failed == nil {
+			return o.show(s, auditRecords(found))
+		}
+		err = fmt.Errorf("%w (audit.enabled turns the audit log on)", failed)
+	}
+	var missing []string
+	for ordinal := range seen.snapshot.StatefulSet.Replicas {
+		pod := seen.names.Pod(ordinal)
+		found, failed := q.AtSidecar(ctx, seen.peers.Anonymous, seen.peers.SidecarURL(pod), seen.peers.Keys.Keys()[0])
+		if records = q.Newest(append(records, found...)); failed != nil {
+			missing = append(missing, fmt.Sprintf("The entries of %s are missing: %s\n", pod, failed))
 		}
 	}
-	return errors.New("reading the audit log: no server answers")
+	if len(missing) == seen.snapshot.StatefulSet.Replicas {
+		return err
+	}
+	_, _ = fmt.Fprint(s.Err, strings.Join(missing, ""))
+	return o.show(s, auditRecords(records))
+}
+
+type shipAuditOptions struct {
+	shipper audit.Shipper
+	ship    bool
+}
+
+func (o *shipAuditOptions) addFlags(f *flags) {
+	f.ownPod(&o.shipper.Pod)
+	f.must(&o.shipper.Directory, "audit-directory", "directory of the audit log")
+	f.BoolVar(&o.ship, "audit-ship", true, "print the log to standard output")
+	f.BoolVar(&o.shipper.Reads, "reads", true, "print allowed reads too")
+	f.Var((*size)(&o.shipper.MaxSize), "max-size", "size above which the oldest files are deleted, once they are printed; 0: unlimited")
+}
+
+func (o *shipAuditOptions) run(ctx context.Context, s *session, _ []string) error {
+	if o.shipper.Log = s.log; o.ship {
+		o.shipper.Out = s.Out
+	}
+	return o.shipper.Run(ctx)
 }
 
 type auditRecords []clusterapi.Record

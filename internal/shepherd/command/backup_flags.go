@@ -13,6 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -180,16 +181,22 @@ func (o *serverFlags) servers(s *session, names kube.Names) (c backup.Cluster, e
 	case names.StatefulSet == "" || o.access.Domain == "":
 		return c, commandline.Usage("name the servers with --url, or with --statefulset and --domain")
 	default:
-		for ordinal := range seeds {
-			c.Seeds = append(c.Seeds, peers.Client(names.Pod(ordinal)))
-		}
-		c.Reach = func(peer clusterapi.Peer) *clusterapi.Client {
-			_, host, _ := strings.Cut(peer.URI, "://")
-			pod, _, _ := strings.Cut(host, ".")
-			return peers.Client(pod)
-		}
+		c = podsOf(peers, names)
 	}
 	return c, nil
+}
+
+// podsOf returns the cluster in the pods of a StatefulSet.
+func podsOf(peers *connect.Cluster, names kube.Names) (c backup.Cluster) {
+	for ordinal := range seeds {
+		c.Seeds = append(c.Seeds, peers.Client(names.Pod(ordinal)))
+	}
+	c.Reach = func(peer clusterapi.Peer) *clusterapi.Client {
+		_, host, _ := strings.Cut(peer.URI, "://")
+		pod, _, _ := strings.Cut(host, ".")
+		return peers.Client(pod)
+	}
+	return c
 }
 
 // copyFlags are those of a command that copies shards.

@@ -75,6 +75,11 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("replace POD", "Drain the peer of a pod, then replace the peer and its volumes", optional, &replaceOptions{}),
 		cmd("certificates", "Show the certificates that the servers use, and when they expire", none, &certificatesOptions{},
 			cmd("rotate", "Replace the server certificate, and optionally the CA", none, &rotateCertificatesOptions{})))
+	group("Application Commands",
+		cmd("apply", "Create and update the collections and aliases of a values file", none, &applyOptions{}),
+		cmd("token [NAME]", "Print a token that a values file declares, or wait until the tokens have the new API key", optional, &tokenOptions{}),
+		cmd("expire", "Delete the points that are older than their collection's retention", none, &expireOptions{}),
+		cmd("erase", "Delete the points of one subject, check every replica, and record it for restores", none, &eraseOptions{}))
 	group("Recovery Commands",
 		cmd("repair COLLECTION/SHARD", "Save the points that differ between replicas, then overwrite the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
@@ -94,6 +99,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
+		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),

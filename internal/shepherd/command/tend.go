@@ -24,6 +24,7 @@ type tendOptions struct {
 	observeFlags
 	caFlags
 	backupFlags
+	applicationFlags
 	pod, metricsListen, snapshotObject string
 
 	loop      tend.Options
@@ -33,7 +34,7 @@ type tendOptions struct {
 }
 
 func (o *tendOptions) addFlags(f *flags) {
-	f.include(&o.observeFlags, &o.caFlags, &o.backupFlags)
+	f.include(&o.observeFlags, &o.caFlags, &o.backupFlags, &o.applicationFlags)
 	f.ownPod(&o.pod)
 	f.StringVar(&o.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
 	f.StringVar(&o.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
@@ -66,6 +67,10 @@ func (o *tendOptions) run(ctx context.Context, s *session, _ []string) error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	leads := promauto.With(registry).NewGauge(prometheus.GaugeOpts{Name: "shepherd_leader", Help: "1 while this tend holds the leader's Lease."})
+	apps, err := o.applications(s, peers, client, registry)
+	if err != nil {
+		return err
+	}
 	group, running := errgroup.WithContext(ctx)
 	o.loop.Heartbeat = &tend.Heartbeat{}
 	group.Go(func() error { return serveMetrics(running, o.metricsListen, registry, o.loop.Heartbeat.Err) })
@@ -78,7 +83,7 @@ func (o *tendOptions) run(ctx context.Context, s *session, _ []string) error {
 			events := client.Recorder("shepherd")
 			defer events.Close()
 			leading, ctx := errgroup.WithContext(ctx)
-			for _, f := range o.features(s, peers, client, events, registry) {
+			for _, f := range o.features(s, peers, client, events, registry, apps) {
 				if f.enabled {
 					leading.Go(func() error { return f.service.Run(ctx) })
 				}
@@ -97,13 +102,17 @@ type feature struct {
 }
 
 // features lists all that the leader runs.
-func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) []feature {
+func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer, apps applications) []feature {
+	apps.service.Event = events.Event
 	return []feature{
 		{o.leases(s, client), true},
 		{o.keeper(s, client), o.ca.Authority != "" && !o.loop.DryRun},
 		{o.trustPublisher(s, client, events, registry), o.publisher.ConfigMap != ""}, // also in a dry run: no server starts without it
 		{o.backupMonitor(s, client, registry), o.store.Bucket != ""},
 		{o.snapshotMonitor(s, client, registry), o.snapshotObject != ""},
+		{apps.collections(), !o.loop.DryRun},
+		{apps.retention(), !o.loop.DryRun},
+		{apps.tokens(), !o.loop.DryRun},
 		{o.reconciler(s, peers, client, events, registry), true},
 	}
 }

@@ -4,13 +4,15 @@ import (
 	"context"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
 type watchOptions struct {
 	clusterFlags
-	config   watch.Options
-	tlsPeers bool
+	config                 watch.Options
+	tlsPeers, auditShipped bool
+	auditDirectory         string
 }
 
 func (o *watchOptions) addFlags(f *flags) {
@@ -31,6 +33,8 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.BoolVar(&o.tlsPeers, "tls-peers", false, "peers use TLS between each other")
 	f.BoolVar(&o.config.Certificates.Restart, "restart-for-certificates", false, "restart the server if its certificate was renewed")
 	f.duration(&o.config.FenceAfter, "fence-after", 0, "stop the server when the pod has been isolated from its peers for this long; 0: never")
+	f.StringVar(&o.auditDirectory, "audit-directory", "", "directory of the audit log, which shepherd audit searches while a peer is down")
+	f.BoolVar(&o.auditShipped, "audit-ship", false, "export how much of the audit log has yet to be shipped")
 	f.duration(&o.config.APIWait, "api-wait", watch.DefaultAPIWait, "how long to wait for an unreachable API server")
 }
 
@@ -52,6 +56,12 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	c.Certificates.Ports = []int{6333, 6334}
 	if o.tlsPeers {
 		c.Certificates.Ports = append(c.Certificates.Ports, 6335)
+	}
+	if o.auditDirectory != "" {
+		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
+	}
+	if o.auditShipped {
+		c.Collectors = audit.Collectors(o.auditDirectory)
 	}
 	return untilStopped(ctx, watch.Run(ctx, c))
 }

@@ -1,0 +1,110 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/expiry"
+)
+
+type eraseOptions struct {
+	changeFlags
+	where, collections []string
+	record, replay     string
+}
+
+func (o *eraseOptions) addFlags(f *flags) {
+	f.include(&o.changeFlags)
+	f.StringArrayVar(&o.where, "where", nil, "FIELD=VALUE in the payload of the subject's points; several must all match")
+	f.StringSliceVar(&o.collections, "collection", nil, "collections or aliases to delete from")
+	f.StringVar(&o.record, "record", "", "file to which the erasure is appended first; - is standard output")
+	f.StringVar(&o.replay, "replay", "", "record whose erasures to repeat after a restore; - is standard input")
+}
+
+func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
+	erasures, err := o.erasures(s)
+	if err != nil {
+		return err
+	}
+	find, err := o.peers(s)
+	if err != nil {
+		return err
+	}
+	peers, err := find(ctx)
+	if err == nil && o.record != "" && !o.plan {
+		err = o.appendToRecord(ctx, s, peers, erasures[0])
+	}
+	if err != nil {
+		return err
+	}
+	out, format := s.Out, "%s: deleted %d points, and no replica has any\n"
+	if o.record == "-" {
+		out = s.Err
+	}
+	if o.plan {
+		format = "%s: would delete %d points\n"
+	}
+	for _, e := range erasures {
+		for _, name := range e.Collections {
+			if points, failed := e.Erase(ctx, peers, name, o.plan); failed != nil {
+				err = errors.Join(err, fmt.Errorf("erasing from %s: %w", name, failed))
+			} else if points == 0 && o.replay == "" {
+				_, _ = fmt.Fprintf(out, "%s: no point matches; check the field's name and type\n", name)
+			} else {
+				_, _ = fmt.Fprintf(out, format, name, points)
+			}
+		}
+	}
+	if err == nil && o.record != "" && !o.plan {
+		_, _ = fmt.Fprintln(out, "Earlier backups and volume snapshots keep these points until they expire. After a restore, run shepherd erase --replay.")
+	}
+	return err
+}
+
+func (o *eraseOptions) erasures(s *session) ([]expiry.Erasure, error) {
+	if o.replay != "" {
+		if len(o.where)+len(o.collections) > 0 || o.record != "" {
+			return nil, commandline.Usage("--replay takes all from the record; remove --where, --collection and --record")
+		}
+		text, err := s.readFile(o.replay)
+		if err != nil {
+			return nil, fmt.Errorf("reading the record: %w", err)
+		}
+		return expiry.ParseRecord(text)
+	}
+	e, err := expiry.NewErasure(o.where, o.collections, time.Now())
+	switch {
+	case err != nil:
+		return nil, commandline.Usage("%s", err)
+	case o.record == "" && !o.plan:
+		return nil, commandline.Usage("a restore would bring the points back; name a file for the record with --record")
+	}
+	return []expiry.Erasure{e}, nil
+}
+
+// appendToRecord first tries the erasure as a dry run, because a misspelled collection would fail every replay.
+func (o *eraseOptions) appendToRecord(ctx context.Context, s *session, peers clusterapi.Peers, e expiry.Erasure) error {
+	for _, name := range e.Collections {
+		if _, err := e.Erase(ctx, peers, name, true); err != nil {
+			return fmt.Errorf("nothing is deleted: %w", err)
+		}
+	}
+	if o.record == "-" {
+		return json.NewEncoder(s.Out).Encode(e)
+	}
+	file, err := os.OpenFile(o.record, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err == nil {
+		err = cmp.Or(json.NewEncoder(file).Encode(e), file.Sync(), file.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("writing the record: %w; in a pod, use --record - and redirect the output", err)
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/expiry"
+)
+
+type expireOptions struct {
+	fileFlags
+	changeFlags
+	outputFlags
+	collection string
+	maxPercent float64
+}
+
+func (o *expireOptions) addFlags(f *flags) {
+	f.include(&o.fileFlags, &o.changeFlags, &o.outputFlags)
+	f.StringVar(&o.collection, "collection", "", "name of a collection (default: all with a retention)")
+	f.Float64Var(&o.maxPercent, "max-percent", 0, "share of a collection that this run may delete (default: its retention.maxPercent)")
+}
+
+func (o *expireOptions) run(ctx context.Context, s *session, _ []string) (err error) {
+	if valid := o.maxPercent >= 0 && o.maxPercent <= 100; !valid {
+		return commandline.Usage("--max-percent: %v is not from 0 to 100", o.maxPercent)
+	}
+	results := expiryResults{}
+	e := expiry.Expirer{DryRun: o.plan, MaxPercent: o.maxPercent, Report: func(r expiry.Result) { results = append(results, r) }}
+	if e.File, err = o.declarations(s); err != nil {
+		return err
+	}
+	maps.DeleteFunc(e.File.Collections.Valid, func(name string, _ declaration.Collection) bool { return o.collection != "" && name != o.collection })
+	invalid := errors.Join(e.File.Collections.Errors()...)
+	if len(e.Collections()) == 0 {
+		return cmp.Or(invalid, fmt.Errorf("%s declares no collections.%s.retention", o.file, cmp.Or(o.collection, "NAME")))
+	}
+	if e.Peers, err = o.peers(s); err != nil {
+		return err
+	}
+	problems, err := e.Reconcile(ctx)
+	return errors.Join(append(problems, invalid, err, o.show(s, results))...)
+}
+
+type expiryResults []expiry.Result
+
+// Text returns a table.
+func (list expiryResults) Text() string {
+	var text strings.Builder
+	table := newTable(&text, "COLLECTION\tOLDER THAN\tPOINTS\tEXPIRED\tDELETED\tUNDATED")
+	for _, r := range list {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%d\t%d\n", r.Collection, r.Cutoff.Format(time.RFC3339), r.Points, r.Expired, r.Deleted, r.Undated)
+	}
+	_ = table.Flush()
+	return text.String()
+}
