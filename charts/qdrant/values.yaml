@@ -566,12 +566,34 @@ audit:
   maxLogFiles: 7
   # -- Log the client address from `X-Forwarded-For`. Enable this only behind a proxy that sets the header.
   trustForwardedHeaders: false
+  # -- Print the log to the standard output of the container `shepherd-audit`, where log collectors find it.
+  ship:
+    # -- Ship the log. It requires shepherd.
+    enabled: false
+    # -- Ship allowed reads too. They are most of the log.
+    reads: true
+  # -- Size of a pod's log above which its oldest files are deleted, with `ship` only after they are shipped. The
+  # current file always stays, so use hourly rotation. It requires shepherd.
+  # @type: string|null
+  # @pattern: ^[1-9][0-9]*[MGT]i?$
+  maxSize: null
 
 # -- Any other Qdrant setting, in Qdrant's configuration syntax. It is merged over the settings above.
 # The server silently ignores keys that it does not know. To check what is in effect, use `kubectl port-forward` and
 # `GET /telemetry?details_level=10`.
 # @type: serverConfig
 config: {}
+
+##@ Applications
+
+# -- Collections that shepherd creates and updates, by name (docs/applications.md). Each has `config` (the body of
+# Qdrant's request to create it), `indexes`, `allowRebuild` and `retention`. Removing one deletes nothing.
+# @type: collections
+collections: {}
+
+# -- Aliases, by name. Each has a `collection`; with `movable: true`, shepherd only creates it.
+# @type: aliases
+aliases: {}
 
 ##@ Storage
 
@@ -1192,6 +1214,11 @@ auth:
   # -- Require the key between peers too (port 6335). Enable this only when every peer has the key and runs 1.18 or
   # later.
   enforceInternal: false
+  # -- A token for each application, in the Secret `FULLNAME-token-NAME` (docs/applications.md). Each has `collections`
+  # (read, write or manage, by name), `lifetime`, `revision` and `namespace`. Adding the first token or removing the last
+  # restarts the pods.
+  # @type: tokens
+  tokens: {}
 
 # -- TLS for REST, gRPC, metrics and peers.
 # @former: enabled

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -50,6 +51,8 @@ var shepherdFaults = map[string]fault{
 	"silent-servers":           {alerts: `{ShepherdNotObserving: {threshold: 10}}`, happen: silentServers},
 	"no-kubernetes":            {alerts: `{ShepherdKubernetesErrors: {threshold: 2}}`, happen: noKubernetes},
 	"a-leader-that-is-cut-off": {happen: leaderCutOff},
+	"a-wrong-declaration":      {happen: wrongDeclaration},
+	"an-unshipped-audit-log":   {happen: unshippedAudit},
 	"a-fenced-peer":            {happen: fencedPeer},
 	"replicas-that-differ":     {happen: differingReplicas},
 	"failing-transfers":        {happen: failingTransfers},
@@ -456,4 +459,27 @@ func proxyWithoutServers(t *testing.T, r *release) {
 	r.fires(t, answers("grpc: 200 0.000 14"), "QdrantProxyErrors")
 	r.fires(t, page.Close, "QdrantProxyDown")
 	r.fires(t, func() { r.scrapeNothing(t) }, "QdrantProxyAbsent")
+}
+
+func wrongDeclaration(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{})
+	r.fires(t, func() {
+		m.stopTend()
+		r.scrapeNothing(t)
+		m.Env["SHEPHERD_FILE"] = filepath.Join(t.TempDir(), "values.yaml")
+		require.NoError(t, os.WriteFile(m.Env["SHEPHERD_FILE"], []byte("collections: {words: {config: {shards: 2}}}"), 0o600))
+		r.tend(t, m, m.Dial)
+	}, "ShepherdDeclarationUnmet")
+}
+
+// unshippedAudit has an audit log that grows while no shipper runs.
+func unshippedAudit(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{})
+	directory, metrics, env := t.TempDir(), qdrantprocess.FreeAddress(t), m.podEnv(t, 1)
+	m.run(t, m.DialFrom(1), env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+metrics, "--audit-ship", "--audit-directory="+directory)
+	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
+	eventually(t, "the first scrape of watch", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
+	r.fires(t, func() {
+		require.NoError(t, os.WriteFile(filepath.Join(directory, "audit.2026-12-01.log"), make([]byte, 11<<20), 0o600))
+	}, "ShepherdAuditNotShipped")
 }

@@ -73,6 +73,12 @@ suites:
     subject: keys that rotate, permissions that are missing, values with mistakes
     tests: [TestKeyRotation, TestShepherdBadDays, TestBadInput]
     uses: []
+  - name: applications
+    subject: declared collections, tokens through a key rotation, retention, and the shipped audit log
+    tests: [TestApplications]
+    uses:
+      - "q-shepherd: get secrets"
+      - "q-shepherd: update secrets"
   - name: adoption
     subject: taking over another chart's release, and what is left after an uninstall
     tests: [TestAdoption, TestSmallNode, TestUninstall, TestShepherdEndings]

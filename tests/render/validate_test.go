@@ -18,10 +18,13 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
-	"an empty auth section":       {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
-	"a name that is too long":     {values: `fullnameOverride: ` + strings.Repeat("a", 53), want: []string{"fullnameOverride: ", "the maximum is 52; set fullnameOverride to a shorter name"}},
-	"a name that is no Service's": {values: `fullnameOverride: 1-qdrant`, want: []string{"fullnameOverride: ", "set fullnameOverride to a name that starts with a letter"}},
-	"labels of the selector":      {values: `commonLabels: {app: other}`, want: []string{"commonLabels: the label app ", "; remove it"}},
+	"an empty auth section":            {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
+	"a token without a key or rights":  {values: `auth: {tokens: {shop: {}}}`, want: []string{"auth.tokens: are signed", "auth.tokens.shop.collections: is empty"}},
+	"a token that cannot be delivered": {values: `{shepherd: {tend: {dryRun: true}}, auth: {tokens: {My_App: {lifetime: 5m}}}}`, want: []string{"auth.tokens.My_App: ", "auth.tokens.My_App.lifetime: ", "shepherd.tend.dryRun: "}},
+	"shipping without an audit log":    {values: `audit: {ship: {enabled: true}}`, want: []string{"audit.ship.enabled: "}},
+	"a name that is too long":          {values: `fullnameOverride: ` + strings.Repeat("a", 53), want: []string{"fullnameOverride: ", "the maximum is 52; set fullnameOverride to a shorter name"}},
+	"a name that is no Service's":      {values: `fullnameOverride: 1-qdrant`, want: []string{"fullnameOverride: ", "set fullnameOverride to a name that starts with a letter"}},
+	"labels of the selector":           {values: `commonLabels: {app: other}`, want: []string{"commonLabels: the label app ", "; remove it"}},
 	"labels of the selector on pods": {values: `podLabels: {app.kubernetes.io/instance: other}`,
 		want: []string{"podLabels: the label app.kubernetes.io/instance ", "; remove it"}},
 	"labels of the selector on claims": {values: `persistence: {data: {labels: {app: other}}, snapshots: {labels: {app: other}}}`,

@@ -284,6 +284,34 @@ groups:
             /shepherd compare shows how they differ, and /shepherd repair overwrites them with the replica that you name.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasDiffer.md
 
+      - alert: ShepherdDeclarationUnmet
+        expr: max by (namespace, job, feature) (shepherd_declarations_unmet{job="shepherd"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Declarations in the values are not carried out ({{ $labels.feature }})
+          description: >-
+            A collection or alias differs from its declaration, a token cannot be renewed, or expired points are not deleted.
+          runbook: >-
+            /shepherd status names the key and the fix.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDeclarationUnmet.md
+
+      - alert: ShepherdAuditNotShipped
+        expr: |-
+          max by (namespace, job, pod) (shepherd_audit_lag_bytes{job="shepherd"}) > 1e7
+          or max by (namespace, job, pod) (increase(shepherd_audit_dropped_bytes_total{job="shepherd"}[1h])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The audit log of {{ $labels.pod }} is not shipped
+          description: >-
+            More than 10 MB wait to be shipped, or a file was deleted before it was shipped.
+          runbook: >-
+            Read the log of the container shepherd-audit, and check the free space of the volume.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdAuditNotShipped.md
+
       - alert: ShepherdPeerFenced
         expr: |-
           time() - max by (namespace, job, pod) (shepherd_last_fenced_timestamp_seconds{job="shepherd"}) < 900

@@ -145,10 +145,13 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "storage.collection.strict_mode.max_resident_memory_percent" $v.quotas.maxResidentMemoryPercent)
   (list "storage.collection.strict_mode.max_disk_usage_percent" $v.quotas.maxDiskUsagePercent)) -}}
 {{- end -}}
+{{- if include "qdrant.tokens" . | fromJson -}}
+{{- $rows = append $rows (list "service.jwt_rbac" true) -}}
+{{- end -}}
 {{- if $v.audit.enabled -}}
 {{- $rows = concat $rows (list
   (list "audit.enabled" true)
-  (list "audit.dir" ($v.persistence.audit.enabled | ternary "/qdrant/audit" "/qdrant/storage/audit"))
+  (list "audit.dir" (include "qdrant.audit.directory" .))
   (list "audit.rotation" $v.audit.rotation)
   (list "audit.max_log_files" $v.audit.maxLogFiles)
   (list "audit.trust_forwarded_headers" $v.audit.trustForwardedHeaders)) -}}

@@ -149,6 +149,9 @@ StatefulSet is refused.
     - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.duration" .Values.rollout.permitFor }}}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}
+    {{- if .Values.audit.enabled }}
+    {{- include "qdrant.audit.env" . | nindent 4 }}
+    {{- end }}
     {{- if include "qdrant.fences" . }}
     - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
     {{- end }}
@@ -177,7 +180,13 @@ StatefulSet is refused.
   volumeMounts:
     # The sidecar counts stops here, next to the init container's count of starts.
     - {name: qdrant-storage, mountPath: /qdrant/storage}
+    {{- if .Values.persistence.audit.enabled }}
+    - {name: qdrant-audit, mountPath: /qdrant/audit, readOnly: true}
+    {{- end }}
     {{- include "qdrant.shepherd.mounts" . | nindent 4 }}
+{{- if or .Values.audit.ship.enabled .Values.audit.maxSize }}
+{{ include "qdrant.audit.container" . }}
+{{- end }}
 {{- end }}
 
 {{/* The mounts of both containers: the shared directory, the token, and the files of qdrant.shepherd.peerMounts. */}}

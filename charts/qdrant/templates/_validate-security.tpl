@@ -58,6 +58,26 @@
 {{- if and $v.auth.enforceInternal (not (include "qdrant.auth.secretName" .)) -}}
 {{- $wrong = append $wrong "auth.enforceInternal: requires an API key; set auth.existingSecret or auth.generate" -}}
 {{- end -}}
+{{- range $name, $token := include "qdrant.tokens" . | fromJson -}}
+{{- if not (include "qdrant.auth.secretName" $) -}}
+{{- $wrong = append $wrong "auth.tokens: are signed with the API key; set auth.existingSecret or auth.generate" -}}
+{{- end -}}
+{{- if not (regexMatch "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$" $name) -}}
+{{- $wrong = append $wrong (printf "auth.tokens.%s: is part of the name of a Secret; use lower-case letters, digits and hyphens" $name) -}}
+{{- end -}}
+{{- if and (ne ($token.lifetime | default "never") "never") (lt (include "qdrant.seconds" $token.lifetime | int) 600) -}}
+{{- $wrong = append $wrong (printf "auth.tokens.%s.lifetime: ends before the kubelet delivers the next token; set at least 10m" $name) -}}
+{{- end -}}
+{{- if $v.shepherd.tend.dryRun -}}
+{{- $wrong = append $wrong "shepherd.tend.dryRun: the tokens would be neither renewed nor revoked; set it to false, and pause shepherd instead" -}}
+{{- end -}}
+{{- if not ($token.collections | default dict | values | compact) -}}
+{{- $wrong = append $wrong (printf "auth.tokens.%s.collections: is empty; name a collection, or remove the token" $name) -}}
+{{- end -}}
+{{- end -}}
+{{- if and (or $v.audit.ship.enabled $v.audit.maxSize) (not (and $v.audit.enabled $v.shepherd.enabled)) -}}
+{{- $wrong = append $wrong "audit.ship.enabled: it and audit.maxSize need the log and a sidecar; set audit.enabled=true and shepherd.enabled=true" -}}
+{{- end -}}
 {{- $keyed := include "qdrant.auth.secretName" . -}}
 {{- range $v.extraEnv -}}
 {{- if eq (toString .name) "QDRANT__SERVICE__API_KEY" -}}{{- $keyed = true -}}{{- end -}}

@@ -45,6 +45,10 @@ spec:
         {{- end }}
       ports:
         - {port: 6333, protocol: TCP}
+        {{- if $.Values.audit.enabled }}
+        # `shepherd audit` asks the sidecars while a peer is down.
+        - {port: 6338, protocol: TCP}
+        {{- end }}
     {{- end }}
     {{- if $.Values.volumeSnapshots.enabled }}
     # The Job for volume snapshots reads the cluster, and has the sidecars sync their volumes.

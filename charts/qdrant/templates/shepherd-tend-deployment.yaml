@@ -84,6 +84,11 @@ spec:
             - {name: SHEPHERD_LOST_NODE_AFTER, value: {{ include "qdrant.seconds" .lostNodeAfter }}s}
             {{- end }}
             {{- end }}
+            {{- if include "qdrant.declarations" . }}
+            - {name: SHEPHERD_FILE, value: /qdrant/declarations/values.json}
+            {{- /* Not more than the fewest pods, because the guard refuses to scale below a replication factor. */}}
+            - {name: SHEPHERD_TOKEN_REPLICAS, value: {{ include "qdrant.peers" . | min 3 | max 1 | quote }}}
+            {{- end }}
           ports:
             - {name: shepherd, containerPort: 6338, protocol: TCP}
           livenessProbe:
@@ -107,7 +112,16 @@ spec:
             {{- if .Values.backup.enabled }}
             - {name: backup, mountPath: /qdrant/backup, readOnly: true}
             {{- end }}
+            {{- if include "qdrant.declarations" . }}
+            - {name: declarations, mountPath: /qdrant/declarations, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if include "qdrant.declarations" . }}
+        - name: declarations
+          configMap:
+            name: {{ include "qdrant.fullname" . }}-declarations
+            items: [{key: {{ include "qdrant.declarations.key" . }}, path: values.json}]
+        {{- end }}
         {{- if .Values.backup.enabled }}
         # The access key, without the signing key. tend must run without them too.
         - name: backup

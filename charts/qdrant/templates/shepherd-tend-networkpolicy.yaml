@@ -19,6 +19,9 @@ spec:
   egress:
     {{- include "qdrant.commonEgress" . | nindent 4 }}
     {{- include "qdrant.shepherd.serverEgress" . | nindent 4 }}
+        {{- if .Values.audit.enabled }}
+        - {port: 6338, protocol: TCP}
+        {{- end }}
     {{- if .Values.backup.enabled }}
     {{- include "qdrant.backup.egress" . | nindent 4 }}
     {{- end }}

@@ -37,7 +37,8 @@
 //	cidr:                 a network, such as 10.0.0.0/8.
 //	schedule:             the schedule of a CronJob, with numbers, lists and */N.
 //
-// quantization and serverConfig are objects in Qdrant's configuration syntax.
+// quantization and serverConfig are objects in Qdrant's configuration syntax. collections, aliases and tokens are the
+// declarations of these names.
 //
 // A duration is a whole number of one unit: 30s, 5m, 24h, 90d. An anyDuration can also be 1m30s, 500ms or 0.
 //

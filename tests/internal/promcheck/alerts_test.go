@@ -408,6 +408,14 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x69")},
 		silent: []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x2 stale")},
 	},
+	"ShepherdDeclarationUnmet": {
+		fires:  []string{tend("shepherd_declarations_unmet", `, feature="tokens"`, "0x20 1x69")},
+		silent: []string{tend("shepherd_declarations_unmet", `, feature="tokens"`, "1x10 0x79")},
+	},
+	"ShepherdAuditNotShipped": {
+		fires:  []string{watch("shepherd_audit_lag_bytes", "", rising(1_000_000)), watch("shepherd_audit_dropped_bytes_total", "", "0x60 500x29")},
+		silent: []string{watch("shepherd_audit_lag_bytes", "", constant(100_000)) + watch("shepherd_audit_dropped_bytes_total", "", constant(500))},
+	},
 	"ShepherdPeerFenced": {
 		fires:  []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "_x20 1200+60x69")},
 		silent: []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "-4000x90")},

@@ -1,0 +1,24 @@
+package schema
+
+// declarations returns the schemas of what package declaration reads. That package checks the keys inside a collection's
+// config and indexes. No key is required, because several values files may each set a part.
+func declarations() map[string]*node {
+	of := func(kind string) *node { return &node{Type: types{kind, "null"}} }
+	pattern := func(expression string) *node { return &node{Type: types{"string", "null"}, Pattern: expression} }
+	closed := func(fields map[string]*node) *node {
+		return &node{Type: types{"object", "null"}, Properties: fields, AdditionalProperties: false}
+	}
+	named := func(each *node) *node { return &node{Type: types{"object"}, AdditionalProperties: each} }
+	const label = `^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`
+	tokens := named(closed(map[string]*node{
+		"collections": named(oneOf("read write manage")), "lifetime": pattern("^never$|" + durationPattern), "revision": of("integer"), "namespace": pattern(label),
+	}))
+	return map[string]*node{
+		"tokens":  tokens,
+		"aliases": named(closed(map[string]*node{"collection": of("string"), "movable": of("boolean")})),
+		"collections": named(closed(map[string]*node{
+			"config": of("object"), "indexes": of("object"), "allowRebuild": of("boolean"),
+			"retention": closed(map[string]*node{"field": of("string"), "keep": pattern(durationPattern), "maxPercent": of("number")}),
+		})),
+	}
+}
