@@ -35,8 +35,9 @@ func RenameAlias(alias, name string) AliasChange {
 // RemoveAlias deletes an alias.
 func RemoveAlias(alias string) AliasChange { return AliasChange{qdrant.NewAliasDelete(alias)} }
 
-// ChangeAliases changes several aliases at once, in the given order. Every request finds the aliases either as they
-// were before or as they are afterwards. If one change fails, none is made.
+// ChangeAliases changes several aliases in one request, in the given order. It is not a transaction: if a change fails,
+// the earlier ones remain, and the later ones are not made. To switch an alias, use SetAlias alone: after a RemoveAlias,
+// a SetAlias that fails leaves no alias.
 func (db *DB) ChangeAliases(ctx context.Context, changes ...AliasChange) error {
 	operations := make([]*qdrant.AliasOperations, len(changes))
 	for i, change := range changes {

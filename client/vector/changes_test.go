@@ -147,7 +147,10 @@ func TestSeveralAliasesAtOnce(t *testing.T) {
 	aliases, err := db.Aliases(ctx)
 	require.NoError(t, err)
 	assert.Equal(t, map[string]string{"c": "books"}, aliases)
-	require.ErrorIs(t, db.ChangeAliases(ctx, vector.SetAlias("d", "nothing")), vector.ErrNotFound)
+	require.ErrorIs(t, db.ChangeAliases(ctx, vector.RemoveAlias("c"), vector.SetAlias("c", "nothing"), vector.SetAlias("d", "books")), vector.ErrNotFound)
+	aliases, err = db.Aliases(ctx)
+	require.NoError(t, err)
+	assert.Empty(t, aliases, "the change before the failure remains, the one after it is not made")
 }
 
 // TestShardKeysAndSnapshots needs a real server, because qdranttest has neither.
