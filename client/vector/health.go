@@ -36,6 +36,9 @@ type CollectionStatus struct {
 	Segments        uint64
 	Shards          []ShardStatus // by id
 	Transfers       []Transfer
+	// ShardsHidden reports that Shards and Transfers are empty because the API key may not see them, as with a token
+	// whose access is "prw".
+	ShardsHidden bool
 }
 
 // ShardStatus is the state of a shard and its replicas.
@@ -61,9 +64,9 @@ type Transfer struct {
 	Sync bool
 }
 
-// Whole reports whether all replicas of all shards are active and there are no transfers.
+// Whole reports whether all replicas of all shards are known to be active and there are no transfers.
 func (c CollectionStatus) Whole() bool {
-	return len(c.Transfers) == 0 && !slices.ContainsFunc(c.Shards, func(s ShardStatus) bool {
+	return !c.ShardsHidden && len(c.Transfers) == 0 && !slices.ContainsFunc(c.Shards, func(s ShardStatus) bool {
 		return slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.State != qdrant.ReplicaState_Active.String() })
 	})
 }
@@ -93,7 +96,7 @@ func (db *DB) Status(ctx context.Context) (Status, error) {
 	slices.Sort(names)
 	s := Status{Version: health.GetVersion(), Peers: db.peers()}
 	for _, name := range names {
-		collection, err := db.collectionStatus(ctx, name)
+		collection, err := db.CollectionStatus(ctx, name)
 		switch {
 		case errors.Is(err, ErrNotFound):
 		case err != nil:
@@ -105,17 +108,22 @@ func (db *DB) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-func (db *DB) collectionStatus(ctx context.Context, name string) (CollectionStatus, error) {
+// CollectionStatus returns the state of the collection with the given name or alias, under that name. It also works with
+// a token for an alias, for which Status lists nothing.
+func (db *DB) CollectionStatus(ctx context.Context, name string) (CollectionStatus, error) {
 	act := "reading the status of collection " + name
 	info, err := db.client.GetCollectionInfo(ctx, name)
 	if err != nil {
 		return CollectionStatus{}, wrap(act, err)
 	}
 	cluster, err := db.client.GetCollectionClusterInfo(ctx, name)
-	if err != nil {
+	hidden := errors.Is(err, ErrUnauthorized)
+	if err != nil && !hidden {
 		return CollectionStatus{}, wrap(act, err)
 	}
-	return statusOf(name, info, cluster), nil
+	c := statusOf(name, info, cluster)
+	c.ShardsHidden = hidden
+	return c, nil
 }
 
 // statusOf combines the two responses about a collection.

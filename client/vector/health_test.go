@@ -53,4 +53,5 @@ func TestStatusOf(t *testing.T) {
 	assert.False(t, got.Whole(), "under way")
 	got.Transfers = nil
 	assert.True(t, got.Whole())
+	assert.False(t, CollectionStatus{ShardsHidden: true}.Whole(), "not known")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/idset"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/pipeline"
@@ -90,6 +91,7 @@ func (l *load[T]) run(ctx context.Context, documents iter.Seq2[T, error]) (err e
 		return wrap("reading its settings", err)
 	}
 	c.server.Store(c.propertiesOf(info))
+	l.stats.Estimated = strictmode.RefusesExact(info)
 	l.maxDocuments = min(batchLimit(info), fairShare(info, l.options.MaxStreams))
 	if c.schema.Version != "" {
 		l.maxDocuments = min(l.maxDocuments, versionedBatch)

@@ -37,7 +37,7 @@ func (l *load[T]) settle(ctx context.Context) error {
 		return err
 	}
 	l.stats.Points = points
-	if points < uint64(l.stats.Distinct) { //nolint:gosec // a number of ids
+	if !l.stats.Estimated && points < uint64(l.stats.Distinct) { //nolint:gosec // a number of ids
 		return &CountError{Points: points, Distinct: l.stats.Distinct}
 	}
 	return nil
@@ -119,14 +119,14 @@ func (l *load[T]) applyOnce(ctx context.Context, request *qdrant.DeletePoints) (
 	return l.collection.db.Raw().Delete(ctx, request)
 }
 
-// count returns the exact number of points. The server looks at each of them, so it takes longer than other reads.
+// count returns the number of points. For an exact one the server looks at each, so it takes longer than other reads.
 func (l *load[T]) count(ctx context.Context) (uint64, error) {
 	c := l.collection
 	ctx, cancel := context.WithTimeout(ctx, max(l.options.Patience, c.db.config.Timeout))
 	defer cancel()
 	_, timeout := c.patient(ctx, nil) // an attempt may take all of it, because another one would begin again
 	points, err := c.db.Raw().Count(ctx, &qdrant.CountPoints{
-		CollectionName: c.name, Exact: new(true), ShardKeySelector: c.shards, Filter: c.within(Filter{}).proto(), Timeout: timeout,
+		CollectionName: c.name, Exact: new(!l.stats.Estimated), ShardKeySelector: c.shards, Filter: c.within(Filter{}).proto(), Timeout: timeout,
 	})
 	return points, wrap("counting the points of collection "+c.name, err)
 }

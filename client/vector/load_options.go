@@ -92,8 +92,11 @@ type LoadStats struct {
 	// Distinct is the number of different ids in the sequence, including the skipped documents. It is lower if there
 	// were more than RememberIDs ids. It is 0 until the upload ends.
 	Distinct int
-	// Points is the exact number of points in the collection at the end; 0 before.
+	// Points is the number of points in the collection at the end; 0 before. It is exact unless Estimated.
 	Points uint64
+	// Estimated reports that the strict mode of the collection refuses exact counts. Load then cannot tell whether points
+	// are missing, and returns no CountError.
+	Estimated bool
 	// Rejected is how often the server rejected a batch that was then sent again.
 	Rejected int
 	// Streams is the number of concurrent requests that were allowed at the end.

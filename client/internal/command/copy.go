@@ -11,6 +11,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -87,7 +88,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	if err != nil {
 		return err
 	}
-	total, err := source.Count(ctx, filter)
+	total, err := expected(ctx, source, info, filter)
 	if err != nil {
 		return err
 	}
@@ -104,8 +105,16 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n", count(int64(stats.Documents)), to, count(int64(stats.Points))) //nolint:gosec // a number of documents
+	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n", count(int64(stats.Documents)), to, pointsText(stats))
 	return err
+}
+
+// expected returns the number of documents that match, to show progress. It is an estimate if the collection allows no more.
+func expected(ctx context.Context, c *vector.Collection[document], info vector.Info, filter vector.Filter) (uint64, error) {
+	if strictmode.RefusesExact(info.Raw) {
+		return c.Count(ctx, filter, vector.Approximate())
+	}
+	return c.Count(ctx, filter)
 }
 
 // create creates a collection with the settings and payload indexes of another one, unless it exists.

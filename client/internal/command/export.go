@@ -86,7 +86,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 			return err
 		}
 	}
-	total, err := c.Count(ctx, filter)
+	total, err := expected(ctx, c, info, filter)
 	if err != nil {
 		return err
 	}

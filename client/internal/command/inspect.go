@@ -44,33 +44,21 @@ func inspect(ctx context.Context, s *settings, args []string, output string) (er
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	status, err := db.Status(ctx)
-	if err != nil {
-		return err
-	}
-	names := args
-	if len(args) == 0 {
-		names = nil
-		for _, c := range status.Collections {
-			names = append(names, c.Name)
-		}
-	}
 	aliases, err := db.Aliases(ctx)
 	if err != nil {
 		return err
 	}
+	status, err := statusOf(ctx, db, args, aliases)
+	if err != nil {
+		return err
+	}
 	var all []inspection
-	for _, name := range names {
-		name = cmp.Or(aliases[name], name)
-		at := slices.IndexFunc(status.Collections, func(c vector.CollectionStatus) bool { return c.Name == name })
-		if at < 0 {
-			return fmt.Errorf("inspecting collection %s: %w", name, vector.ErrNotFound)
-		}
-		info, err := db.Raw().GetCollectionInfo(ctx, name)
+	for _, c := range status.Collections {
+		info, err := db.Raw().GetCollectionInfo(ctx, c.Name)
 		if err != nil {
-			return fmt.Errorf("inspecting collection %s: %w", name, err)
+			return fmt.Errorf("inspecting collection %s: %w", c.Name, err)
 		}
-		all = append(all, inspectionOf(info, status.Collections[at], aliases))
+		all = append(all, inspectionOf(info, c, aliases))
 	}
 	switch {
 	case output == "json":
@@ -85,6 +73,19 @@ func inspect(ctx context.Context, s *settings, args []string, output string) (er
 		return all[0].write(s.process.Out)
 	}
 	return writeList(s.process.Out, status, all)
+}
+
+// statusOf returns the state of the collection in args, or of all. The server lists an alias only to those who may read
+// its collection too, so a token for the alias alone asks by the alias.
+func statusOf(ctx context.Context, db *vector.DB, args []string, aliases map[string]string) (vector.Status, error) {
+	if len(args) == 0 {
+		return db.Status(ctx)
+	}
+	c, err := db.CollectionStatus(ctx, cmp.Or(aliases[args[0]], args[0]))
+	if errors.Is(err, vector.ErrNotFound) {
+		err = fmt.Errorf("inspecting collection %s: %w", args[0], vector.ErrNotFound)
+	}
+	return vector.Status{Collections: []vector.CollectionStatus{c}}, err
 }
 
 // inspection is all that is shown of a collection.
@@ -155,7 +156,11 @@ func inspectionOf(info *qdrant.CollectionInfo, status vector.CollectionStatus, a
 	for _, shard := range status.Shards {
 		replicas += len(shard.Replicas)
 	}
-	i.Memory = estimateMemory(info, float64(replicas)/float64(max(1, len(status.Shards))))
+	copies := float64(replicas) / float64(max(1, len(status.Shards)))
+	if status.ShardsHidden {
+		copies = float64(i.Replication)
+	}
+	i.Memory = estimateMemory(info, copies)
 	return i
 }
 

@@ -281,6 +281,7 @@ type loaded struct {
 	Rows       int     `json:"rows"`
 	Earlier    int     `json:"earlier"`
 	Points     uint64  `json:"points"`
+	Estimated  bool    `json:"points_estimated,omitempty"`
 	Indexed    uint64  `json:"indexed_vectors"`
 	Bytes      int64   `json:"bytes"`
 	Batches    int     `json:"batches"`
@@ -300,7 +301,7 @@ func (l *load) summary(ctx context.Context, s *settings, c *vector.Collection[do
 	if l.output == "json" {
 		return json.NewEncoder(s.process.Out).Encode(loaded{
 			Collection: c.Name(), Rows: stats.Documents, Earlier: earlier, Points: stats.Points, Indexed: info.Indexed, Bytes: stats.Bytes,
-			Batches: stats.Batches, Rejected: stats.Rejected, Streams: stats.Streams, Deferred: stats.Deferred,
+			Batches: stats.Batches, Rejected: stats.Rejected, Streams: stats.Streams, Deferred: stats.Deferred, Estimated: stats.Estimated,
 			Upload: stats.Upload.Seconds(), Apply: stats.Apply.Seconds(), Rate: stats.Rate(),
 		})
 	}
@@ -312,9 +313,18 @@ func (l *load) summary(ctx context.Context, s *settings, c *vector.Collection[do
 	if stats.Rejected > 0 {
 		fmt.Fprintf(&b, "the server rejected %s requests, which were sent again; %d streams at the end\n", count(int64(stats.Rejected)), stats.Streams)
 	}
-	fmt.Fprintf(&b, "collection %s has %s points, %s vectors are indexed so far\n", c.Name(), count(int64(stats.Points)), count(int64(info.Indexed)))
+	fmt.Fprintf(&b, "collection %s has %s points, %s vectors are indexed so far\n", c.Name(), pointsText(stats), count(int64(info.Indexed)))
 	_, err = s.process.Out.Write([]byte(b.String()))
 	return err
+}
+
+// pointsText is the number of points after a load.
+func pointsText(stats vector.LoadStats) string {
+	text := count(int64(stats.Points)) //nolint:gosec // a number of documents
+	if stats.Estimated {
+		return "about " + text
+	}
+	return text
 }
 
 // source is a file as documents.

@@ -156,6 +156,9 @@ func (t *target) open(ctx context.Context, s *settings, db *vector.DB, dimension
 		s.note("collection %s is there already: --%s only counts when it is created", t.collection, strings.Join(given, ", --"))
 	}
 	for _, field := range t.fields {
+		if "FieldType"+info.Raw.GetPayloadSchema()[field.FieldName].GetDataType().String() == field.GetFieldType().String() {
+			continue // creating it again takes more rights than loading does
+		}
 		if _, err := db.Raw().CreateFieldIndex(ctx, field); err != nil {
 			return nil, false, fmt.Errorf("indexing field %s of collection %s: %w", field.FieldName, t.collection, err)
 		}

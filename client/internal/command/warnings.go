@@ -78,6 +78,9 @@ func noGraph(info *qdrant.CollectionInfo) string {
 }
 
 func replicaWarnings(info *qdrant.CollectionInfo, status vector.CollectionStatus) (list []string) {
+	if status.ShardsHidden {
+		return []string{"the replicas are not checked: this token may not see them, one with the access r or rw may"}
+	}
 	factor := int(info.GetConfig().GetParams().GetReplicationFactor())
 	for _, shard := range status.Shards {
 		active := 0
