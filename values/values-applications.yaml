@@ -1,5 +1,6 @@
 # Two applications with their collections, aliases, tokens and retention (docs/applications.md). Use it after
-# values-prod.yaml, with compose/compose.applications.yaml, or with `shepherd apply -f`.
+# values-prod.yaml, with compose/compose.applications.yaml, or with `shepherd apply -f`. On kind:
+#   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-kind.yaml -f values/values-applications.yaml
 collections:
   products_v1:
     config:

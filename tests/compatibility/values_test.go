@@ -27,7 +27,7 @@ func TestValuesFiles(t *testing.T) {
 	eachRelease(t, func(t *testing.T, record string) {
 		for _, file := range glob(t, record, "values", "*") {
 			profile, below := string(read(t, file)), shepherdImage
-			if filepath.Base(file) == "values-kind.yaml" {
+			if name := filepath.Base(file); name == "values-kind.yaml" || name == "values-applications.yaml" {
 				below = string(read(t, record, "values/values-prod.yaml"))
 			}
 			fresh := chart.Render(t, profile, chart.Below(below))

@@ -276,6 +276,8 @@ func Scenario(file string) Option {
 	switch file {
 	case "values-kind.yaml":
 		return Over("values-prod.yaml", file)
+	case "values-applications.yaml":
+		return Over("values-prod.yaml", "values-kind.yaml", file)
 	case "values-prod.yaml":
 		return func(r *render) {
 			Published()(r)

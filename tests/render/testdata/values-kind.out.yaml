@@ -1162,6 +1162,8 @@ spec:
               app.kubernetes.io/instance: "q"
       ports:
         - {port: 6333, protocol: TCP}
+        # `shepherd audit` asks the sidecars while a peer is down.
+        - {port: 6338, protocol: TCP}
     # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
     - from:
         - podSelector:
@@ -1809,6 +1811,7 @@ spec:
               app.kubernetes.io/instance: "q"
       ports:
         - {port: 6333, protocol: TCP}
+        - {port: 6338, protocol: TCP}
     - ports:
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -2593,6 +2596,8 @@ spec:
             - {name: SHEPHERD_PERMIT_FOR, value: 300s}
             - {name: SHEPHERD_GRACE_PERIOD, value: "5400s"}
             - {name: SHEPHERD_PRESTOP, value: "10s"}
+            - {name: SHEPHERD_AUDIT_DIRECTORY, value: /qdrant/storage/audit}
+            - {name: SHEPHERD_AUDIT_SHIP, value: "false"}
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}

@@ -1161,6 +1161,8 @@ spec:
               app.kubernetes.io/instance: "q"
       ports:
         - {port: 6333, protocol: TCP}
+        # `shepherd audit` asks the sidecars while a peer is down.
+        - {port: 6338, protocol: TCP}
     # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
     - from:
         - podSelector:
@@ -1974,6 +1976,33 @@ spec:
         for: 10m
         labels:
           severity: critical
+      - alert: ShepherdDeclarationUnmet
+        annotations:
+          description: A collection or alias differs from its declaration, a token cannot
+            be renewed, or expired points are not deleted.
+          runbook: /shepherd status names the key and the fix.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDeclarationUnmet.md
+          summary: Declarations in the values are not carried out ({{ $labels.feature
+            }})
+        expr: max by (namespace, job, feature) (shepherd_declarations_unmet{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+      - alert: ShepherdAuditNotShipped
+        annotations:
+          description: More than 10 MB wait to be shipped, or a file was deleted before
+            it was shipped.
+          runbook: Read the log of the container shepherd-audit, and check the free space
+            of the volume.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdAuditNotShipped.md
+          summary: The audit log of {{ $labels.pod }} is not shipped
+        expr: |-
+          max by (namespace, job, pod) (shepherd_audit_lag_bytes{namespace="qdrant-test", job="q-shepherd"}) > 1e7
+          or max by (namespace, job, pod) (increase(shepherd_audit_dropped_bytes_total{namespace="qdrant-test", job="q-shepherd"}[1h])) > 0
+        for: 10m
+        labels:
+          severity: warning
       - alert: ShepherdPeerFenced
         annotations:
           description: Its server is fenced, or was within the last 15 minutes. It starts
@@ -2819,6 +2848,7 @@ spec:
               app.kubernetes.io/instance: "q"
       ports:
         - {port: 6333, protocol: TCP}
+        - {port: 6338, protocol: TCP}
     - ports:
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -3601,6 +3631,8 @@ spec:
             - {name: SHEPHERD_PERMIT_FOR, value: 300s}
             - {name: SHEPHERD_GRACE_PERIOD, value: "5400s"}
             - {name: SHEPHERD_PRESTOP, value: "10s"}
+            - {name: SHEPHERD_AUDIT_DIRECTORY, value: /qdrant/storage/audit}
+            - {name: SHEPHERD_AUDIT_SHIP, value: "false"}
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
