@@ -66,7 +66,7 @@ func (f *findings) rules(o Objects, object Object, rules []rbacv1.PolicyRule) {
 		if named && !free && len(rule.ResourceNames) == 0 {
 			f.addf(object, "may %s any of %s", verbs, resources)
 		}
-		// Only Secrets with certificates change: the two of the authority, or the one that the chart creates.
+		// Only Secrets with certificates or tokens change: the two of the authority, or one that the chart creates.
 		issues := verbs == "get, update" && (len(rule.ResourceNames) == 2 && slices.Contains(o.secretsOfKeys(), rule.ResourceNames[0]) ||
 			len(rule.ResourceNames) == 1 && o.Has("Secret", rule.ResourceNames[0]))
 		if slices.Contains(rule.Resources, "secrets") && verbs != "create" && verbs != "get" && !issues {
@@ -90,7 +90,7 @@ func (o Objects) names(resource, name string) bool {
 		return o.Has(kind, name)
 	}
 	if resource == "secrets" {
-		return slices.Contains(o.secretsOfKeys(), name)
+		return o.Has("Secret", name) || slices.Contains(o.secretsOfKeys(), name)
 	}
 	return slices.ContainsFunc(list[*appsv1.StatefulSet](o), func(sts *appsv1.StatefulSet) bool {
 		ordinal := func(prefix string) bool {
