@@ -41,7 +41,7 @@ func TestShippingAcrossRestarts(t *testing.T) {
 		require.NoError(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
 		return path
 	}
-	line, shipped := `{"result":"ok"}` + "\n", `{"pod":"q-0","result":"ok"}` + "\n"
+	line, shipped := `{"result":"ok"}`+"\n", `{"pod":"q-0","result":"ok"}`+"\n"
 	write("shepherd-position.v1.json", `{"files":{"audit.1.log":{"shipped":16,"size":16},"audit.0.log":{"shipped":0,"size":5}},"dropped":2}`, 0)
 	write("audit.1.log", line+line+`{"resu`, time.Hour)
 	assert.Equal(t, shipped, shipOnce(t, s), "after the position, and without the unfinished line")
