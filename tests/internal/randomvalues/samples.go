@@ -5,9 +5,9 @@ import "sigs.k8s.io/yaml"
 // samples are for values whose content the schema leaves to others: types of Kubernetes, settings of Qdrant. Besides, they are for those that
 // depend on the cluster, or that nearly always contradict others if they are drawn at random.
 var samples = parse(map[string][]string{
-	"collections": {map[string]any{"a b": map[string]any{"config": map[string]any{"shard_number": 2}}}},
+	"collections": {`{}`, `{"a b": {config: {shard_number: 2}}}`},
 	// These need several other values at once. The variant values-applications has them.
-	"auth.tokens": {map[string]any{}}, "audit.ship.enabled": {false}, "audit.maxSize": {nil},
+	"auth.tokens": {`{}`}, "audit.ship.enabled": {`false`}, "audit.maxSize": {`null`},
 
 	"global":                  {`{}`, `{imageRegistry: mirror.example.org, imagePullSecrets: [a]}`, `{other: {a: b}}`},
 	"config":                  {`{}`, `{storage: {node_type: Normal}}`, `{gpu: {indexing: true}}`},
