@@ -131,8 +131,8 @@ func (a *Applier) pending(ctx context.Context, peer *clusterapi.Client, name str
 	if err != nil {
 		return nil, err
 	}
-	if live.Config.Child("metadata")[protocol.RestoreMark] != nil {
-		return nil, errors.New("its restore has not finished; finish or abort it")
+	if err := protocol.CheckRestored(live); err != nil {
+		return nil, err
 	}
 	return plan(a.File.Collections.Valid[name], live)
 }

@@ -4,7 +4,6 @@ package expiry
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,8 +36,8 @@ func open(ctx context.Context, peer *clusterapi.Client, name string) (collection
 	if strict := d.Config.Child("strict_mode_config"); strict["enabled"] == true {
 		c.strict = strict
 	}
-	if d.Config.Child("metadata")[protocol.RestoreMark] != nil {
-		return c, errors.New("its restore has not finished; finish or abort it")
+	if err := protocol.CheckRestored(d); err != nil {
+		return c, err
 	}
 	keys, err := peer.ShardKeys(ctx, name)
 	distinct := map[string]json.RawMessage{}

@@ -3,6 +3,12 @@
 // a format never changes; a new format gets a new name.
 package protocol
 
+import (
+	"errors"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
 // SyncPath is where the sidecar writes all changes of the data volume to its device. The server acknowledges a write before
 // it syncs its log (lib/wal/src/segment.rs), so a snapshot of the device could lack the writes of the last seconds.
 const SyncPath = "/sync"
@@ -15,3 +21,11 @@ const RestoreMark = "shepherd-restore"
 
 // AuditPath is where the sidecar searches the audit log of its pod, on the port of its metrics.
 const AuditPath = "/audit/v1"
+
+// CheckRestored returns an error while a collection has the RestoreMark.
+func CheckRestored(d clusterapi.Definition) error {
+	if d.Config.Child("metadata")[RestoreMark] != nil {
+		return errors.New("its restore has not finished; finish or abort it")
+	}
+	return nil
+}
