@@ -70,7 +70,7 @@ type Config struct {
 	TLSFiles *TLSFiles
 	// EF is the number of candidates of a search in the graph (hnsw_ef), for searches that do not set it. A higher
 	// value finds more of the true neighbors and takes longer. The client sends at most what the strict mode of the
-	// collection allows. 0 means 128. Without a value from the client, the server uses the ef_construct of the graph.
+	// collection allows. 0 means that of SaveTuning, or 128.
 	EF int
 	// Timeout limits a call including its retries if the context has no deadline. A context with a deadline keeps
 	// it, whether shorter or longer. 0 means 30 s.
@@ -118,6 +118,7 @@ type DB struct {
 	resolver        *resolve.Builder
 	tracer          trace.Tracer // nil without TracerProvider
 	lacksUpdateMode bool
+	explicitEF      bool // Config.EF overrides saved search parameters
 	closing         sync.Once
 	closed          chan struct{}
 }
@@ -181,6 +182,7 @@ func dial(c Config, lookup resolve.Lookup) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
+	explicitEF := c.EF > 0
 	if c, err = c.complete(); err != nil {
 		return nil, err
 	}
@@ -193,7 +195,7 @@ func dial(c Config, lookup resolve.Lookup) (*DB, error) {
 		c.Logger.Warn("the API key is sent without encryption; set TLS", "target", c.Target)
 	}
 	db := &DB{
-		config: c, consistency: c.Consistency.proto(), ordering: c.Ordering.proto(), closed: make(chan struct{}),
+		config: c, explicitEF: explicitEF, consistency: c.Consistency.proto(), ordering: c.Ordering.proto(), closed: make(chan struct{}),
 		resolver: resolve.New(target, resolve.Options{Refresh: c.Refresh, Lookup: lookup, Logger: c.Logger}),
 	}
 	if c.TracerProvider != nil {

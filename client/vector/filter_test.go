@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -179,7 +180,7 @@ func TestFilterComparesWithWhatIsStored(t *testing.T) {
 		case *qdrant.Match_Boolean:
 			got = v.Boolean
 		}
-		assert.Equal(t, codec.Any(stored), got, "%T %v", value, value)
+		assert.Equal(t, jsonvalue.Of(stored), got, "%T %v", value, value)
 	}
 	for _, value := range []any{1.5, float32(0.1), json.Number("1.5"), json.Number("1e3")} {
 		stored, err := codec.Value(value)

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -98,7 +99,7 @@ func filterStoredOf(value any) (filterValue, error) {
 	if err != nil {
 		return filterValue{}, err
 	}
-	return filterValueOf(codec.Any(stored))
+	return filterValueOf(jsonvalue.Of(stored))
 }
 
 func filterFloatOf(v float64) (filterValue, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -84,7 +85,7 @@ func (d exprDefault) put(f *qdrant.Formula) error {
 		return err
 	}
 	if other := f.Defaults[d.key]; other != nil && !proto.Equal(other, value) {
-		return fmt.Errorf("both %v and %v", codec.Any(other), codec.Any(value))
+		return fmt.Errorf("both %v and %v", jsonvalue.Of(other), jsonvalue.Of(value))
 	}
 	if f.Defaults == nil {
 		f.Defaults = map[string]*qdrant.Value{}

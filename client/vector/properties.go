@@ -19,12 +19,14 @@ type properties[T any] struct {
 	documents int             // the maximum in a request
 	// customSharding: the application has created the shards, for its shard keys.
 	customSharding bool
-	ef             uint64        // the maximum of a search; 0 means no limit
-	timeout        time.Duration // the maximum that a read may request; 0 means no limit
+	ef             uint64                  // the maximum of a search; 0 means no limit
+	timeout        time.Duration           // the maximum that a read may request; 0 means no limit
+	tuning         map[string]SearchParams // by vector
+	read           time.Time
 }
 
 func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T] {
-	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info)}
+	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info), tuning: c.tuningOf(info), read: time.Now()}
 	p.codec = c.codec.Sized(p.sizes)
 	p.customSharding = info.GetConfig().GetParams().GetShardingMethod() == qdrant.ShardingMethod_Custom
 	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {

@@ -17,7 +17,8 @@ type Query interface {
 
 // defaults are the settings of the connection and the collection that apply unless a search sets its own.
 type defaults struct {
-	ef          uint64 // 0 leaves it to the server
+	ef          uint64                                                // 0 leaves it to the server
+	tuned       func(query *qdrant.Query, using *string) SearchParams // nil without saved parameters
 	consistency *qdrant.ReadConsistency
 	shards      *qdrant.ShardKeySelector
 	place       place // inSearch, which is the default, or inGroups

@@ -58,9 +58,9 @@ func (o *queryOptions) request(q Query, d defaults) (*qdrant.QueryPoints, error)
 		return nil, invalidf("search: Threshold needs a query with scores")
 	case o.using != nil && *o.using != "" && fused(r.Query):
 		return nil, invalidf("search: a fusion uses the vectors of its searches, not %q", *o.using)
-	case d.ef > 0 && !o.serverEF && len(r.Prefetch) == 0 && o.params.GetHnswEf() == 0 && !o.params.GetExact() && vectorQuery(r.Query):
-		r.Params = o.search()
-		r.Params.HnswEf = new(d.ef)
+	case len(r.Prefetch) == 0 && !o.params.GetExact() && vectorQuery(r.Query):
+		o.completeParams(r.Query, d)
+		r.Params = o.params
 	}
 	return r, nil
 }

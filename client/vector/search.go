@@ -9,6 +9,7 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -143,7 +144,7 @@ func (c *Collection[T]) SearchGroups(ctx context.Context, query Query, field str
 		if lookup := g.GetLookup(); lookup != nil {
 			found[i].Lookup = make(map[string]any, len(lookup.GetPayload()))
 			for field, value := range lookup.GetPayload() {
-				found[i].Lookup[field] = codec.Any(value)
+				found[i].Lookup[field] = jsonvalue.Of(value)
 			}
 		}
 	}
@@ -201,11 +202,8 @@ func (c *Collection[T]) search(ctx context.Context, query Query, options []Optio
 	if c.misuse != nil {
 		return nil, c.misuse
 	}
-	ef := uint64(c.db.config.EF) //nolint:gosec // it is checked
-	if most := c.server.Load().ef; most > 0 {
-		ef = min(ef, most)
-	}
-	request, err := buildQuery(c.name, query, options, defaults{ef: ef, consistency: c.reads, shards: c.shards, place: at})
+	c.refreshTuning(ctx)
+	request, err := buildQuery(c.name, query, options, c.searchDefaults(at))
 	if err == nil {
 		err = c.fits(requestFields(request))
 	}

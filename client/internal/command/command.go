@@ -33,7 +33,7 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 // Root returns the command with all its subcommands.
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("vector", "Loads vectors into Qdrant, searches them and looks into collections", version)
-	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand} {
+	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand, tuneCommand, sizeCommand} {
 		root.AddCommand(add(process))
 	}
 	return root

@@ -277,7 +277,7 @@ func course(d desk) {
 	// Inspecting.
 	shown := d.does("inspect", "docs")
 	for _, part := range []string{`status\s+green`, `points\s+300`, `vector text\s+8 dimensions, cosine, cached, quantized \(int8, pinned\)`,
-		`index lang\s+keyword`, `index year\s+integer`, `graph\s+m 16, ef_construct 100`, `vectors text\s+9\.4 KiB`, `vectors text, quantized\s+2\.3 KiB`,
+		`index lang\s+keyword`, `index year\s+integer`, `graph\s+m 16, ef_construct 100`, `vectors text\s+9\.4 KiB`, `vectors text, quantized\s+3\.5 KiB`,
 		`not included\s+payload indexes`, `WARNING\s+no graph: segments of about .* are below the indexing threshold of`} {
 		assert.Regexp(t, part, shown)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -173,7 +174,7 @@ func (e *export) check(path string) (format vectorfile.Format, filter vector.Fil
 
 // vector returns the name of the vector to write, and its dimension.
 func (e *export) vector(info vector.Info) (name string, dimension int, err error) {
-	vectors := denseVectors(info.Raw)
+	vectors := vectorconfig.Dense(info.Raw)
 	name = e.vectorName
 	if _, unnamed := vectors[""]; name == "" && !unnamed && len(vectors) == 1 {
 		for only := range vectors {

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -36,7 +36,7 @@ func inspectCommand(p Process) *cobra.Command {
 }
 
 func inspect(ctx context.Context, s *settings, args []string, output string) (err error) {
-	if _, err := commandline.OneOf("output", output, commandline.Word("text", true), commandline.Word("json", true)); err != nil {
+	if err := checkOutput(output); err != nil {
 		return err
 	}
 	db, err := s.connect(ctx)
@@ -61,14 +61,10 @@ func inspect(ctx context.Context, s *settings, args []string, output string) (er
 		all = append(all, inspectionOf(info, c, aliases))
 	}
 	switch {
+	case output == "json" && len(args) == 1:
+		return writeJSON(s.process.Out, all[0])
 	case output == "json":
-		encoder := json.NewEncoder(s.process.Out)
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		if len(args) == 1 {
-			return encoder.Encode(all[0])
-		}
-		return encoder.Encode(all)
+		return writeJSON(s.process.Out, all)
 	case len(args) == 1:
 		return all[0].write(s.process.Out)
 	}
@@ -141,7 +137,7 @@ func inspectionOf(info *qdrant.CollectionInfo, status vector.CollectionStatus, a
 			i.Aliases = append(i.Aliases, alias)
 		}
 	}
-	vectors := denseVectors(info)
+	vectors := vectorconfig.Dense(info)
 	for _, name := range slices.Sorted(maps.Keys(vectors)) {
 		i.Vectors = append(i.Vectors, vectorShown{name, vectorText(vectors[name], config)})
 	}

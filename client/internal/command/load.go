@@ -19,14 +19,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// document is a point of any collection: it has no vector of its own in the schema, so that every name, size and
-// distance fits. (A vector.Point asks for an unnamed vector that is compared by cosine.)
-type document struct {
-	ID      vector.ID      `vector:",id"`
-	Vectors map[string]any `vector:",vectors"`
-	Payload map[string]any `vector:",payload"`
-}
-
 // load holds the flags of the subcommand.
 type load struct {
 	target    target

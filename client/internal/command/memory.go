@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,16 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
-)
-
-// Memory of a point, from Qdrant's own capacity planning and the layout of its segments: the numbers of its vectors,
-// in full and quantized; twice m links to each point on the graph's lowest level, of four bytes each, and about a
-// tenth for the levels above, which is an upper bound since links are stored compressed from 1.13 on; and some 24 to
-// 32 bytes that lead from ids to places.
-const (
-	bytesOfLink    = 4
-	graphOverhead  = 1.1
-	bytesOfTracker = 32
+	"github.com/qdrant-shepherd/shepherd/client/internal/sizing"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 )
 
 // part is one term of the estimate, in bytes of one copy of all shards.
@@ -54,7 +47,7 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 			e.Copy += p.Bytes
 		}
 	}
-	vectors := denseVectors(info)
+	vectors := vectorconfig.Dense(info)
 	for _, name := range slices.Sorted(maps.Keys(vectors)) {
 		params, label := vectors[name], "vectors"
 		if name != "" {
@@ -66,14 +59,14 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 		}
 		dimension := float64(params.GetSize())
 		add(label, dimension*widthOf(params.GetDatatype()), placement.Of(params))
-		if quantized := quantizationOf(config, params); quantized.width > 0 {
-			add(label+", quantized", dimension*quantized.width, quantized.memory)
+		if quantized := quantizationOf(config, params); quantized.size.Width > 0 {
+			add(label+", quantized", quantized.size.Bytes(params.GetSize()), quantized.memory)
 		}
 		if graph := graphOf(config, params); graph.GetM() > 0 {
-			add(label+", graph", bytesOfLink*2*float64(graph.GetM())*graphOverhead, placement.Of(graph))
+			add(label+", graph", sizing.Graph(graph.GetM()), placement.Of(graph))
 		}
 	}
-	add("ids", bytesOfTracker, qdrant.Memory_Pinned)
+	add("ids", sizing.ID, qdrant.Memory_Pinned)
 	if len(config.GetParams().GetSparseVectorsConfig().GetMap()) > 0 {
 		e.Missing = append(e.Missing, "sparse vectors")
 	}
@@ -104,7 +97,7 @@ func wordOf(memory qdrant.Memory) string { return strings.ToLower(memory.String(
 // quantization is a smaller form of a vector.
 type quantization struct {
 	kind   string
-	width  float64 // bytes of a number; 0 where there is none
+	size   sizing.Quantization
 	memory qdrant.Memory
 }
 
@@ -118,23 +111,24 @@ func quantizationOf(config *qdrant.CollectionConfig, params *qdrant.VectorParams
 	var is quantization
 	switch {
 	case q.GetScalar() != nil:
-		settings, is = q.GetScalar(), quantization{kind: "int8", width: 1}
+		settings, is = q.GetScalar(), quantization{kind: "int8", size: sizing.Int8}
 	case q.GetBinary() != nil:
 		bits := map[qdrant.BinaryQuantizationEncoding]float64{
 			qdrant.BinaryQuantizationEncoding_OneBit: 1, qdrant.BinaryQuantizationEncoding_OneAndHalfBits: 1.5, qdrant.BinaryQuantizationEncoding_TwoBits: 2,
 		}[q.GetBinary().GetEncoding()]
-		settings, is = q.GetBinary(), quantization{kind: "binary", width: bits / 8}
+		settings, is = q.GetBinary(), quantization{kind: "binary", size: sizing.Binary(bits)}
 	case q.GetProduct() != nil:
 		ratio := map[qdrant.CompressionRatio]float64{
 			qdrant.CompressionRatio_x4: 4, qdrant.CompressionRatio_x8: 8, qdrant.CompressionRatio_x16: 16,
 			qdrant.CompressionRatio_x32: 32, qdrant.CompressionRatio_x64: 64,
 		}[q.GetProduct().GetCompression()]
-		settings, is = q.GetProduct(), quantization{kind: "product " + q.GetProduct().GetCompression().String(), width: 4 / max(ratio, 1)}
+		settings, is = q.GetProduct(), quantization{kind: "product " + q.GetProduct().GetCompression().String(), size: sizing.Quantization{Width: 4 / max(ratio, 1)}}
 	case q.GetTurboquant() != nil:
+		width := *cmp.Or(q.GetTurboquant().Bits, qdrant.TurboQuantBitSize_Bits4.Enum()) // the default of the server
 		bits := map[qdrant.TurboQuantBitSize]float64{
 			qdrant.TurboQuantBitSize_Bits1: 1, qdrant.TurboQuantBitSize_Bits1_5: 1.5, qdrant.TurboQuantBitSize_Bits2: 2, qdrant.TurboQuantBitSize_Bits4: 4,
-		}[q.GetTurboquant().GetBits()]
-		settings, is = q.GetTurboquant(), quantization{kind: "turbo " + strings.ToLower(q.GetTurboquant().GetBits().String()), width: bits / 8}
+		}[width]
+		settings, is = q.GetTurboquant(), quantization{kind: "turbo " + strings.ToLower(width.String()), size: sizing.Turbo(bits)}
 	default:
 		return is
 	}

@@ -9,7 +9,6 @@ import (
 	"io"
 	"maps"
 	"math"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -54,7 +53,7 @@ func (q *query) define(f *commandline.Set) {
 	f.IntVar(&q.offset, "offset", 0, "number of hits to skip")
 	f.StringVar(&q.profile, "profile", "", "deprecated: development means --ef 256, and production --ef 512")
 	f.From("QDRANT_PROFILE", "profile")
-	f.IntVar(&q.ef, "ef", 0, "number of candidates of the search (hnsw_ef); 0 means 128, or less if the collection allows less")
+	f.IntVar(&q.ef, "ef", 0, "number of candidates of the search (hnsw_ef); 0 means that of vector tune --save, or 128")
 	f.BoolVar(&q.exact, "exact", false, "compare all vectors, without the index")
 	f.Float64Var(&q.threshold, "threshold", 0, "leave out hits with a worse score")
 	f.StringSliceVar(&q.payload, "payload", nil, "payload fields to show, separated by commas; by default all")
@@ -80,15 +79,18 @@ func (q *query) run(ctx context.Context, s *settings, args []string) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	c, err := vector.Open[document](ctx, db, args[0], vector.ReadOnly())
+	c, info, err := openToRead(ctx, db, args[0])
 	if err != nil {
 		return err
 	}
-	using, err := q.using(ctx, c)
+	using, err := chooseVector(args[0], info.Raw, q.vectorName)
 	if err != nil {
 		return err
 	}
-	hits, err := c.Search(ctx, nearest, append(options, using...)...)
+	if using != "" {
+		options = append(options, vector.Using(using))
+	}
+	hits, err := c.Search(ctx, nearest, options...)
 	if err != nil {
 		return err
 	}
@@ -199,25 +201,6 @@ func (q *query) options() ([]vector.Option, error) {
 	return append(options, vector.WithoutVectors()), nil
 }
 
-// using names the vector, where the collection has a single one that is not unnamed.
-func (q *query) using(ctx context.Context, c *vector.Collection[document]) ([]vector.Option, error) {
-	if q.vectorName != "" {
-		return []vector.Option{vector.Using(q.vectorName)}, nil
-	}
-	info, err := c.Info(ctx)
-	if err != nil {
-		return nil, err
-	}
-	vectors := denseVectors(info.Raw)
-	if _, unnamed := vectors[""]; unnamed || len(vectors) == 0 {
-		return nil, nil
-	}
-	if len(vectors) > 1 {
-		return nil, commandline.Usage("collection %s has no unnamed vector: name one of %s with --vector-name", c.Name(), quoted(vectors))
-	}
-	return []vector.Option{vector.Using(slices.Collect(maps.Keys(vectors))[0])}, nil
-}
-
 // hitJSON is a hit as JSON has it.
 type hitJSON struct {
 	ID      vector.ID      `json:"id"`
@@ -235,10 +218,7 @@ func writeHits(out io.Writer, hits []vector.Hit[document]) error {
 		delete(vectors, "")
 		list[i].Vectors = vectors
 	}
-	encoder := json.NewEncoder(out)
-	encoder.SetEscapeHTML(false)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(list)
+	return writeJSON(out, list)
 }
 
 func (q *query) table(out io.Writer, hits []vector.Hit[document]) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -168,7 +169,7 @@ func (t *target) open(ctx context.Context, s *settings, db *vector.DB, dimension
 
 // fits compares the collection with the file, and with the distance if that was asked for.
 func (t *target) fits(info *qdrant.CollectionInfo, dimension int, distance bool) error {
-	vectors := denseVectors(info)
+	vectors := vectorconfig.Dense(info)
 	params, there := vectors[t.vectorName]
 	switch {
 	case !there && t.vectorName == "":
@@ -183,15 +184,6 @@ func (t *target) fits(info *qdrant.CollectionInfo, dimension int, distance bool)
 		return fmt.Errorf("its distance is %s instead of %s", strings.ToLower(params.GetDistance().String()), t.distance)
 	}
 	return nil
-}
-
-// denseVectors are a collection's vectors by name, the unnamed one as "".
-func denseVectors(info *qdrant.CollectionInfo) map[string]*qdrant.VectorParams {
-	config := info.GetConfig().GetParams().GetVectorsConfig()
-	if single := config.GetParams(); single != nil {
-		return map[string]*qdrant.VectorParams{"": single}
-	}
-	return config.GetParamsMap().GetMap()
 }
 
 func quoted[V any](byName map[string]V) string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -56,7 +57,7 @@ func indexingOff(info *qdrant.CollectionInfo) string {
 	if optimizers.IndexingThreshold != nil && optimizers.GetIndexingThreshold() == 0 {
 		why = append(why, "indexing_threshold is 0")
 	}
-	vectors := denseVectors(info)
+	vectors := vectorconfig.Dense(info)
 	graphs := slices.ContainsFunc(slices.Collect(maps.Values(vectors)), func(params *qdrant.VectorParams) bool {
 		return graphOf(info.GetConfig(), params).GetM() > 0
 	})
@@ -69,7 +70,7 @@ func indexingOff(info *qdrant.CollectionInfo) string {
 // noGraph is about a collection that has points, no index, and nothing left to do.
 func noGraph(info *qdrant.CollectionInfo) string {
 	var most uint64
-	for _, params := range denseVectors(info) {
+	for _, params := range vectorconfig.Dense(info) {
 		most = max(most, info.GetPointsCount()*uint64(float64(params.GetSize())*widthOf(params.GetDatatype()))/max(1, info.GetSegmentsCount()))
 	}
 	threshold := info.GetConfig().GetOptimizerConfig().GetIndexingThreshold()
@@ -107,7 +108,7 @@ func replicaWarnings(info *qdrant.CollectionInfo, status vector.CollectionStatus
 // indexable returns the number of vectors if each point has all of them, to compare with the server's number of
 // indexed vectors.
 func indexable(info *qdrant.CollectionInfo) uint64 {
-	names := len(denseVectors(info)) + len(info.GetConfig().GetParams().GetSparseVectorsConfig().GetMap())
+	names := len(vectorconfig.Dense(info)) + len(info.GetConfig().GetParams().GetSparseVectorsConfig().GetMap())
 	return info.GetPointsCount() * uint64(max(1, names))
 }
 

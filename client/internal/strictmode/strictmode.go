@@ -8,3 +8,19 @@ func RefusesExact(info *qdrant.CollectionInfo) bool {
 	strict := info.GetConfig().GetStrictModeConfig()
 	return strict.GetEnabled() && strict.SearchAllowExact != nil && !strict.GetSearchAllowExact()
 }
+
+// Of returns the limits that a collection enforces; nil, whose limits are all 0, if its strict mode is off.
+func Of(info *qdrant.CollectionInfo) *qdrant.StrictModeConfig {
+	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {
+		return strict
+	}
+	return nil
+}
+
+// Within returns n, or a lower limit. A limit of 0 is none.
+func Within[L uint32 | uint64](n int, limit L) int {
+	if limit > 0 && uint64(limit) < uint64(n) {
+		return int(limit)
+	}
+	return n
+}

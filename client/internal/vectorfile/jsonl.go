@@ -10,8 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // jsonLines has an object on each line. Lines of nothing but spaces are no rows.
@@ -141,7 +142,7 @@ func (j *jsonLines) parse(line []byte, at int64) (Row, error) {
 	}
 	for name := range columns {
 		if strings.ContainsRune(name, utf8.RuneError) { // encoding/json puts it in the place of half a character
-			if err := checkSurrogates(line); err != nil {
+			if err := jsonvalue.CheckSurrogates(line); err != nil {
 				return Row{}, err
 			}
 		}
@@ -164,7 +165,7 @@ func (j *jsonLines) parse(line []byte, at int64) (Row, error) {
 		if j.options.Payload != nil && !slices.Contains(j.options.Payload, name) {
 			continue
 		}
-		value, err := parseValue(raw)
+		value, err := jsonvalue.Parse(raw)
 		if err != nil {
 			return row, fmt.Errorf("%s: %w", name, err)
 		}
@@ -191,7 +192,7 @@ func (j *jsonLines) identify(columns map[string]json.RawMessage, at int64) (row 
 		if err := json.Unmarshal(raw, &text); err != nil {
 			return row, err
 		}
-		if err = checkSurrogates(raw); err == nil {
+		if err = jsonvalue.CheckSurrogates(raw); err == nil {
 			row.ID, named, err = textID(text, j.options.NameIDs)
 		}
 	case '{', '[', 'n', 't', 'f':
@@ -252,90 +253,4 @@ func clip(b []byte) string {
 		return string(bytes.ToValidUTF8(b[:most], nil)) + "…"
 	}
 	return string(b)
-}
-
-// parseValue reads a payload value; numbers without fraction stay whole.
-func parseValue(raw []byte) (any, error) {
-	if err := checkSurrogates(raw); err != nil {
-		return nil, err
-	}
-	decoder := json.NewDecoder(bytes.NewReader(raw))
-	decoder.UseNumber()
-	var value any
-	if err := decoder.Decode(&value); err != nil {
-		return nil, err
-	}
-	return numbers(value)
-}
-
-// checkSurrogates refuses half of a surrogate pair in valid JSON, such as \ud83d alone. It is no character, and
-// encoding/json would replace it.
-func checkSurrogates(raw []byte) error {
-	for {
-		at := bytes.IndexByte(raw, '\\')
-		if at < 0 {
-			return nil
-		}
-		raw = raw[at:]
-		first, ok := escapedUnit(raw)
-		if !ok {
-			raw = raw[2:] // another escape, such as \\
-			continue
-		}
-		escape := raw[:6]
-		raw = raw[6:]
-		if !utf16.IsSurrogate(first) {
-			continue
-		}
-		second, ok := escapedUnit(raw)
-		if !ok || utf16.DecodeRune(first, second) == utf8.RuneError {
-			return fmt.Errorf("%s is half of a character", escape)
-		}
-		raw = raw[6:]
-	}
-}
-
-// escapedUnit returns the UTF-16 unit of an escape such as \u00e9 at the start of valid JSON.
-func escapedUnit(raw []byte) (rune, bool) {
-	if len(raw) < 6 || raw[0] != '\\' || raw[1] != 'u' {
-		return 0, false
-	}
-	unit, err := strconv.ParseUint(string(raw[2:6]), 16, 16)
-	return rune(unit), err == nil
-}
-
-func numbers(value any) (any, error) {
-	var err error
-	switch x := value.(type) {
-	case json.Number:
-		return number(string(x))
-	case []any:
-		for i := range x {
-			if x[i], err = numbers(x[i]); err != nil {
-				return nil, err
-			}
-		}
-	case map[string]any:
-		for key := range x {
-			if x[key], err = numbers(x[key]); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return value, nil
-}
-
-func number(text string) (any, error) {
-	if !bytes.ContainsAny([]byte(text), ".eE") {
-		whole, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
-			return nil, fmt.Errorf("%s does not fit into a signed 64-bit integer, the largest integer of a payload", clip([]byte(text)))
-		}
-		return whole, nil
-	}
-	x, err := strconv.ParseFloat(text, 64)
-	if err != nil {
-		return nil, fmt.Errorf("%s is too large for a 64-bit number", clip([]byte(text)))
-	}
-	return x, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -219,7 +220,7 @@ func reader(leaf *parquet.Column, logical format.LogicalTypeValue) (func(parquet
 			return finite(float64(half(binary.LittleEndian.Uint16(v.ByteArray()))))
 		}, need(kind, parquet.FixedLenByteArray)
 	case *format.JsonType:
-		return func(v parquet.Value) (any, error) { return parseValue(v.ByteArray()) }, need(kind, parquet.ByteArray)
+		return func(v parquet.Value) (any, error) { return jsonvalue.Parse(v.ByteArray()) }, need(kind, parquet.ByteArray)
 	case *format.IntType:
 		if !l.IsSigned {
 			return unsigned(kind)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // Codec stores documents of type T as points and reads them back. It is immutable and safe for concurrent use.
@@ -143,7 +145,7 @@ func (c *Codec[T]) Has(doc *T, field string, value *qdrant.Value) error {
 		return fmt.Errorf("reading an encoded payload back: %w", err)
 	}
 	if !proto.Equal(has, value) {
-		return failed(id, under(faultf("%#v instead of %#v", Any(has), Any(value)), field))
+		return failed(id, under(faultf("%#v instead of %#v", jsonvalue.Of(has), jsonvalue.Of(value)), field))
 	}
 	return nil
 }

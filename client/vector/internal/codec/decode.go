@@ -11,6 +11,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // take sets v from a value of the server; null leaves it zero.
@@ -247,7 +249,7 @@ func getNumber(from *qdrant.Value, v reflect.Value) error {
 }
 
 func getRaw(from *qdrant.Value, v reflect.Value) error {
-	raw, err := json.Marshal(Any(from))
+	raw, err := json.Marshal(jsonvalue.Of(from))
 	if err != nil {
 		return err
 	}
@@ -256,7 +258,7 @@ func getRaw(from *qdrant.Value, v reflect.Value) error {
 }
 
 func getInterface(from *qdrant.Value, v reflect.Value) error {
-	*v.Addr().Interface().(*any) = Any(from)
+	*v.Addr().Interface().(*any) = jsonvalue.Of(from)
 	return nil
 }
 
@@ -265,41 +267,8 @@ func getAnyMap(from *qdrant.Value, v reflect.Value) error {
 	if !ok {
 		return instead(from, "object")
 	}
-	*v.Addr().Interface().(*map[string]any) = anyMap(k.StructValue.GetFields())
+	*v.Addr().Interface().(*map[string]any) = jsonvalue.Map(k.StructValue.GetFields())
 	return nil
-}
-
-// Any is a payload value as Go has it: nil, bool, int64, float64, string, []any or map[string]any.
-func Any(v *qdrant.Value) any {
-	switch k := v.GetKind().(type) {
-	case *qdrant.Value_BoolValue:
-		return k.BoolValue
-	case *qdrant.Value_IntegerValue:
-		return k.IntegerValue
-	case *qdrant.Value_DoubleValue:
-		return k.DoubleValue
-	case *qdrant.Value_StringValue:
-		return k.StringValue
-	case *qdrant.Value_ListValue:
-		values := k.ListValue.GetValues()
-		elements := make([]any, len(values))
-		for i, value := range values {
-			elements[i] = Any(value)
-		}
-		return elements
-	case *qdrant.Value_StructValue:
-		return anyMap(k.StructValue.GetFields())
-	default:
-		return nil
-	}
-}
-
-func anyMap(fields map[string]*qdrant.Value) map[string]any {
-	m := make(map[string]any, len(fields))
-	for key, value := range fields {
-		m[key] = Any(value)
-	}
-	return m
 }
 
 func getList(from *qdrant.Value, v reflect.Value, elem *shape) error {

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // answered is what the server answers with for a point that was sent: the vectors' messages differ in name alone.
@@ -34,7 +36,7 @@ func TestDecode(t *testing.T) {
 
 	want := doc
 	want.Note, want.hidden = "", 0
-	want.Anything = Any(p.Payload["anything"])
+	want.Anything = jsonvalue.Of(p.Payload["anything"])
 	want.Raw = []byte(`{"a":[1,2,null,"x",true]}`)
 	want.Other = map[string]any{"extra": "yes", "list": []any{int64(1), "two"}}
 	got := article{Note: "left over", hidden: 5, Open: true}
@@ -285,6 +287,6 @@ func TestAnyValue(t *testing.T) {
 	t.Parallel()
 	v, err := Value(map[string]any{"a": []any{1, 2.5, "x", true, nil}})
 	require.NoError(t, err)
-	assert.Equal(t, map[string]any{"a": []any{int64(1), 2.5, "x", true, nil}}, Any(v))
-	assert.Nil(t, Any(nil))
+	assert.Equal(t, map[string]any{"a": []any{int64(1), 2.5, "x", true, nil}}, jsonvalue.Of(v))
+	assert.Nil(t, jsonvalue.Of(nil))
 }

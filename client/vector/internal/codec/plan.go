@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // plan is how documents of one type are stored. It does not change once it is made.
@@ -307,7 +309,7 @@ func (p *plan) get(id ID, payload map[string]*qdrant.Value, vectors *qdrant.Vect
 			if rest == nil {
 				rest = map[string]any{}
 			}
-			rest[key] = Any(value)
+			rest[key] = jsonvalue.Of(value)
 		}
 		*at(v, p.payload.rest).Addr().Interface().(*map[string]any) = rest
 	}

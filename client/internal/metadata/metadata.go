@@ -1,0 +1,66 @@
+// Package metadata keeps versioned records in the metadata of a collection. The server replaces each key by itself, so
+// records with different keys can be written concurrently.
+package metadata
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
+)
+
+// version is that of all records.
+const version = 1
+
+// Key returns the key of a kind of record about one vector.
+func Key(kind, vector string) string {
+	if vector == "" {
+		return kind
+	}
+	return kind + ":" + vector
+}
+
+// Read returns the record with a key, or nil if there is none.
+func Read[T any](info *qdrant.CollectionInfo, key string) (*T, error) {
+	value := info.GetConfig().GetMetadata()[key]
+	if value == nil {
+		return nil, nil
+	}
+	fields, _ := jsonvalue.Of(value).(map[string]any)
+	if fields["version"] != int64(version) {
+		return nil, fmt.Errorf("the metadata %s has the version %v instead of %d: use the client that wrote it", key, fields["version"], version)
+	}
+	record := new(T)
+	text, err := json.Marshal(fields)
+	if err == nil {
+		err = json.Unmarshal(text, record)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the metadata %s: %w", key, err)
+	}
+	return record, nil
+}
+
+// Write stores a struct as a record. collection may be an alias.
+func Write(ctx context.Context, client *qdrant.Client, collection, key string, record any) error {
+	text, err := json.Marshal(record)
+	if err != nil {
+		return err
+	}
+	parsed, err := jsonvalue.Parse(text)
+	if err != nil {
+		return err
+	}
+	value, err := qdrant.NewValue(parsed)
+	if err != nil {
+		return err
+	}
+	value.GetStructValue().Fields["version"] = qdrant.NewValueInt(version)
+	if err := client.UpdateCollection(ctx, &qdrant.UpdateCollection{CollectionName: collection, Metadata: map[string]*qdrant.Value{key: value}}); err != nil {
+		return fmt.Errorf("writing the metadata %s of collection %s: %w", key, collection, err)
+	}
+	return nil
+}
