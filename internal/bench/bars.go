@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
@@ -50,8 +51,11 @@ func (r *Report) judge() {
 	}
 	r.Bars = append(r.Bars, r.createBar())
 	for _, p := range r.Profiles {
+		for _, tuned := range p.Tuned {
+			r.Bars = append(r.Bars, tuned.bar(p.Profile))
+		}
 		for _, promise := range p.Guide {
-			r.Bars = append(r.Bars, promise.bar(p.Profile))
+			r.Bars = append(r.Bars, promise.bar(p.Profile.Name, vector.SearchParams{EF: p.Profile.EF}))
 		}
 		if p.Idle != nil {
 			r.Bars = append(r.Bars, p.Idle.bar(p.Profile))
@@ -142,10 +146,10 @@ func (r *Report) createBar() Bar {
 	return b
 }
 
-func (p Promise) bar(profile Profile) Bar {
+func (p Promise) bar(profile string, params vector.SearchParams) Bar {
 	first := p.Steps[0]
 	b := Bar{
-		Name:     fmt.Sprintf("%.0f %s (%s)", p.Rate, p.Name, profile.Name),
+		Name:     fmt.Sprintf("%.0f %s (%s)", p.Rate, p.Name, profile),
 		Wanted:   fmt.Sprintf("p95 < %.0f ms", p.LimitMs),
 		Measured: fmt.Sprintf("p95 %.1f ms at %.0f a second (n %d)", first.Latency.P95, first.Achieved, first.Latency.N),
 		Verdict:  stat.Fail,
@@ -162,7 +166,7 @@ func (p Promise) bar(profile Profile) Bar {
 		b.Note = fmt.Sprintf("does not sustain %.0f a second either", p.Steps[len(p.Steps)-1].Rate)
 	}
 	if p.Recall > 0 {
-		b.Note += fmt.Sprintf("; ef %d, recall@10 %.3f", profile.EF, p.Recall)
+		b.Note += fmt.Sprintf("; %s, recall@10 %.3f", params, p.Recall)
 	}
 	return b
 }

@@ -30,7 +30,7 @@ func fresh[T any](ctx context.Context, s *session, name string, profile Profile,
 func open[T any](ctx context.Context, s *session, name string, profile Profile, indexed bool) (*vector.Collection[T], error) {
 	settings := []vector.Setting{
 		vector.Shards(shards), vector.Segments(segments), vector.Graph(profile.M, profile.EFConstruct),
-		vector.IndexFrom(thresholdKiB(s.data.base.Len())),
+		vector.IndexFrom(thresholdKiB(s.data.base.Len())), vector.Size("", s.data.info.Dim),
 	}
 	if profile.OnDisk {
 		settings = append(settings, vector.Quantized(vector.Int8(0.99, qdrant.Memory_Pinned)), vector.RawSetting(func(c *qdrant.CreateCollection) {

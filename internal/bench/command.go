@@ -58,6 +58,7 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.IntSliceVar(&o.EFs, "ef", []int{64, 128, 256, 512}, "values of ef to measure; that of the profile is always included")
 	set.IntSliceVar(&o.Clients, "clients", []int{1, 2, 8, 32, 100}, "numbers of clients to measure")
 	set.IntVar(&o.Points, "points", 0, "number of points, instead of that of the tier")
+	set.StringVar(&o.Vectors, "vectors", "", "JSON lines that vector export wrote of a cosine collection, instead of the word vectors; random rows are held out as queries")
 	set.IntVar(&o.Queries, "queries", 0, "number of different queries, at most 1000; 0 means 1000")
 	set.IntVar(&o.IdleConnections, "idle", 1000, "number of idle connections")
 	set.StringVar(&o.Python, "python", "python3", "Python with qdrant-client, for --against python")

@@ -43,14 +43,21 @@ func (s *session) compareSearch(ctx context.Context, c *words, profile Profile) 
 	}
 	if s.options.wants(againstExact) {
 		clients := min(2, runtime.NumCPU())
-		part := s.report.profile(profile.Name)
-		if ef, found := cheapestEF(part.Recall, annRecall); found {
+		tuner, err := s.tuner(ctx)
+		if err != nil {
+			return err
+		}
+		found, err := tuner.Find(ctx, annRecall)
+		if err != nil {
+			return err
+		}
+		if found.Reaches(annRecall) {
 			opponents = append(opponents, &opponent{
 				Comparison: Comparison{
 					Name: againstExact, Theirs: fmt.Sprintf("the same with Exact, %d clients", clients),
-					Ours: fmt.Sprintf("Collection.Search, profile %s, ef %d, recall@10 %.3f, %d clients", profile.Name, ef, part.recallAtEF(ef), clients),
+					Ours: fmt.Sprintf("Collection.Search, profile %s, %s, recall@10 %.3f, %d clients", profile.Name, found.Params, found.Recall, clients),
 				},
-				ours: s.searching(clients, s.query(c, vector.EF(ef))), theirs: s.searching(clients, s.query(c, vector.Exact())),
+				ours: s.searching(clients, s.query(c, found.Params)), theirs: s.searching(clients, s.query(c, vector.Exact())),
 			})
 		} else {
 			s.note("profile %s: no comparison with exact searches: none of the efs has a recall of %.2f", profile.Name, annRecall)
@@ -60,16 +67,6 @@ func (s *session) compareSearch(ctx context.Context, c *words, profile Profile) 
 		return nil
 	}
 	return s.duel(ctx, controlSearch, opponents)
-}
-
-// cheapestEF is the smallest one that finds enough.
-func cheapestEF(found []Found, recall float64) (ef int, ok bool) {
-	for _, f := range found {
-		if f.Recall >= recall && (!ok || f.EF < ef) {
-			ef, ok = f.EF, true
-		}
-	}
-	return ef, ok
 }
 
 // searching is a leg of closed-loop searches.

@@ -367,16 +367,6 @@ func TestThresholdsFitTheTier(t *testing.T) {
 	}
 }
 
-func TestCheapestEF(t *testing.T) {
-	t.Parallel()
-	found := []Found{{EF: 512, Recall: .99}, {EF: 64, Recall: .94}, {EF: 128, Recall: .96}}
-	ef, ok := cheapestEF(found, .95)
-	assert.True(t, ok)
-	assert.Equal(t, 128, ef)
-	_, ok = cheapestEF(found, .999)
-	assert.False(t, ok)
-}
-
 func TestFilteredNeighboursAreOfTheSameLetter(t *testing.T) {
 	t.Parallel()
 	loaded := wordvectors.Data{

@@ -40,6 +40,8 @@ type Options struct {
 	// Points overrides the number of points of the tier, and Queries the default of 1,000 queries. 0 keeps the
 	// defaults.
 	Points, Queries int
+	// Vectors is a file to use instead of the word vectors; see readData.
+	Vectors string
 	// IdleConnections is the number of connections in the idle phase.
 	IdleConnections int
 
@@ -65,6 +67,7 @@ const (
 	PhaseCreate   = "create"
 	PhaseCompare  = "compare"
 	PhaseIngest   = "ingest"
+	PhaseTune     = "tune"
 	PhaseExact    = "exact"
 	PhaseSweep    = "sweep"
 	PhaseOpenLoop = "open-loop"
@@ -80,7 +83,7 @@ const (
 // phase except the first two.
 func Phases() []string {
 	return []string{
-		PhaseCreate, PhaseCompare, PhaseIngest, PhaseExact, PhaseSweep, PhaseOpenLoop, PhaseBatch, PhaseFiltered, PhaseIdle, PhaseGuide,
+		PhaseCreate, PhaseCompare, PhaseIngest, PhaseTune, PhaseExact, PhaseSweep, PhaseOpenLoop, PhaseBatch, PhaseFiltered, PhaseIdle, PhaseGuide,
 		PhaseDuring, PhaseRestart,
 	}
 }

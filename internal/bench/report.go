@@ -72,6 +72,7 @@ type ProfileReport struct {
 	Ingest   *Ingested  `json:"ingest,omitempty"`
 	Graph    Graph      `json:"graph"`
 	Recall   []Found    `json:"recall,omitempty"` // by ef
+	Tuned    []Tuned    `json:"tuned,omitempty"`
 	Exact    *Exactly   `json:"exact,omitempty"`
 	Sweep    []Level    `json:"sweep,omitempty"`
 	OpenLoop *Level     `json:"open_loop,omitempty"`

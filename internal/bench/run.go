@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
 
 // Run runs the benchmark. If it fails or is interrupted, it still returns the report of what was measured until then.
@@ -85,6 +87,9 @@ func provideServer(ctx context.Context, o Options) (*server, error) {
 func provideData(ctx context.Context, o Options) (data, error) {
 	if o.rehearsal != nil {
 		return *o.rehearsal, nil
+	}
+	if o.Vectors != "" {
+		return readData(ctx, o.Vectors, cmp.Or(o.Queries, wordvectors.Queries))
 	}
 	return loadData(ctx, o.points(), o.Queries)
 }
@@ -170,6 +175,7 @@ func (s *session) measureProfile(ctx context.Context, profile Profile, first boo
 		name string
 		run  func(context.Context, *words, Profile) error
 	}{
+		{PhaseTune, s.tuned},
 		{PhaseExact, s.exact},
 		{PhaseSweep, s.sweep},
 		{PhaseOpenLoop, s.atHalf},

@@ -1,8 +1,15 @@
 package bench
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"fmt"
 	"iter"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -13,7 +20,7 @@ import (
 // word is the document of most measurements. Its id is its row in the base.
 type word struct {
 	ID     uint64    `vector:",id"`
-	Vector []float32 `vector:",vector,unnamed,size=100"`
+	Vector []float32 `vector:",vector,unnamed"`
 	Word   string    `vector:"word"`
 	Letter string    `vector:"letter,index"` // the first one: what filtered searches ask for
 	Length int       `vector:"length,index"` // in characters
@@ -22,7 +29,7 @@ type word struct {
 // bare is a word without payload, for comparisons with tools that write none.
 type bare struct {
 	ID     uint64    `vector:",id"`
-	Vector []float32 `vector:",vector,unnamed,size=100"`
+	Vector []float32 `vector:",vector,unnamed"`
 }
 
 func wordAt(set wordvectors.Set, row int) word {
@@ -92,11 +99,40 @@ func loadData(ctx context.Context, points, queries int) (data, error) {
 	return newData(set, loaded, truth), nil
 }
 
+// readData reads rows with a vector of length one, and an optional text.
+func readData(ctx context.Context, path string, queries int) (data, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return data{}, err
+	}
+	lines := slices.Collect(bytes.Lines(content))
+	if len(lines) < queries+truthDepth {
+		return data{}, fmt.Errorf("%s has %d rows for %d queries: add rows, or lower --queries", path, len(lines), queries)
+	}
+	var loaded wordvectors.Data
+	for i, line := range rand.New(rand.NewPCG(1, 1)).Perm(len(lines)) {
+		var row struct {
+			Vector []float32
+			Text   string
+		}
+		if json.Unmarshal(lines[line], &row) != nil || len(row.Vector) == 0 || i > 0 && len(row.Vector) != len(loaded.Queries.Vectors[0]) {
+			return data{}, fmt.Errorf("reading %s: line %d has no vector like the others; write the file with vector export", path, line+1)
+		}
+		set := &loaded.Base
+		if i < queries {
+			set = &loaded.Queries
+		}
+		set.Words, set.Ranks, set.Vectors = append(set.Words, row.Text), append(set.Ranks, line), append(set.Vectors, row.Vector)
+	}
+	truth, err := wordvectors.LoadTruth(ctx, loaded, truthDepth)
+	return newData(filepath.Base(path), loaded, truth), err
+}
+
 func newData(set string, loaded wordvectors.Data, truth wordvectors.Truth) data {
 	return data{
 		base: loaded.Base, queries: loaded.Queries, truth: truth.Neighbours, filtered: nearestByLetter(loaded),
 		info: DataInfo{
-			Set: set, Points: loaded.Base.Len(), Dim: wordvectors.Dim, Queries: loaded.Queries.Len(), TruthKey: truth.Key,
+			Set: set, Points: loaded.Base.Len(), Dim: len(loaded.Base.Vectors[0]), Queries: loaded.Queries.Len(), TruthKey: truth.Key,
 			TruthSeconds: truth.Took.Round(time.Millisecond).Seconds(),
 		},
 	}
