@@ -5,8 +5,8 @@
 collection:
   vectorsMemory: cold
   payloadMemory: cold
-  # A quarter of the size of the vectors. A request with `"params": {"quantization": {"rescore": true}}` also compares the
-  # best matches with the vectors on disk, which should be an SSD.
+  # A quarter of the size of the vectors, at a lower recall. Run `vector tune COLLECTION --save` after the load, or search with
+  # `"params": {"quantization": {"rescore": true}}`. Rescoring reads the best matches from the disk, which should be an SSD.
   quantization: {scalar: {type: int8, quantile: 0.99, always_ram: true}}
 
 hnsw:

@@ -278,6 +278,11 @@ func Scenario(file string) Option {
 		return Over("values-prod.yaml", file)
 	case "values-applications.yaml":
 		return Over("values-prod.yaml", "values-kind.yaml", file)
+	case "values-hardened.yaml", "values-large.yaml":
+		return func(r *render) {
+			Published()(r)
+			Over("values-prod.yaml", file)(r)
+		}
 	case "values-prod.yaml":
 		return func(r *render) {
 			Published()(r)

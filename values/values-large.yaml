@@ -1,0 +1,24 @@
+# 100,000,000 vectors of 768 dimensions. Their replicas take 178.8 GiB of memory and 865.8 GiB of disk, as calculated by
+#   vector size --dimensions 768 --output values --points 100M
+# Use it on top of values-prod.yaml. It applies to new collections.
+#   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-large.yaml
+replicas: 6
+autoscaling: {minReplicas: 6, maxReplicas: 12}
+
+resources:
+  requests: {memory: 48Gi}
+  limits: {memory: 48Gi}
+
+collection:
+  replicationFactor: 2
+  shardNumber: 24
+  payloadMemory: cold
+  vectorsMemory: cold
+  # Run `vector tune --save` after the load: searches may need to rescore with the vectors on disk.
+  quantization: {scalar: {type: int8, quantile: 0.99, always_ram: true}}
+
+hnsw: {m: 16, efConstruct: 100}
+
+persistence:
+  data: {size: 300Gi}
+  snapshots: {size: 100Gi}
