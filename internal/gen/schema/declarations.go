@@ -1,5 +1,9 @@
 package schema
 
+import (
+	"encoding/json"
+)
+
 // declarations returns the schemas of what package declaration reads. That package checks the keys inside a collection's
 // config and indexes. No key is required, because several values files may each set a part.
 func declarations() map[string]*node {
@@ -13,7 +17,15 @@ func declarations() map[string]*node {
 	tokens := named(closed(map[string]*node{
 		"collections": named(oneOf("read write manage")), "lifetime": pattern("^never$|" + durationPattern), "revision": of("integer"), "namespace": pattern(label),
 	}))
+	between := func(kind string, least, most json.Number) *node {
+		return &node{Type: types{kind, "null"}, Minimum: least, Maximum: most}
+	}
+	percentage := between("number", "50", "99.9999")
 	return map[string]*node{
+		"objectives": named(closed(map[string]*node{
+			"availability": percentage, "latency": closed(map[string]*node{"under": pattern(`^[1-9][0-9]{0,5}(\.[0-9]+)?m?s$`), "percent": percentage}),
+			"recall": between("number", "0.01", "1"), "ef": between("integer", "1", "100000"), "vector": of("string"),
+		})),
 		"tokens":  tokens,
 		"aliases": named(closed(map[string]*node{"collection": of("string"), "movable": of("boolean")})),
 		"collections": named(closed(map[string]*node{

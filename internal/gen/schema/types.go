@@ -132,7 +132,7 @@ func namedType(name string) (*node, error) {
 		return named(resourcePattern, maxResourcePrefix, amount), nil
 	case "quantization":
 		return &node{Type: types{"object"}, AllOf: []*node{quantization()}}, nil
-	case "collections", "aliases", "tokens":
+	case "collections", "aliases", "tokens", "objectives":
 		return declarations()[name], nil
 	case "serverConfig":
 		return &node{Type: types{"object"}, AllOf: []*node{serverConfig()}}, nil

@@ -19,7 +19,7 @@ import (
 type fileFlags struct{ file string }
 
 func (o *fileFlags) addFlags(f *flags) {
-	f.StringVarP(&o.file, "file", "f", "", "values file with collections, aliases and auth.tokens; - is standard input")
+	f.StringVarP(&o.file, "file", "f", "", "values file with collections, aliases, auth.tokens and slo; - is standard input")
 }
 
 func (o *fileFlags) declarations(s *session) (file declaration.File, err error) {

@@ -99,6 +99,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
+		cmd("slo", "Probe the availability, latency and recall of the collections in slo.collections", none, &sloOptions{}),
 		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
@@ -157,7 +158,7 @@ func untilStopped(ctx context.Context, err error) error {
 }
 
 // daemons log to standard output, which they use for nothing else; commands for people log to standard error.
-var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "proxy-metrics": true}
+var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "slo": true, "proxy-metrics": true}
 
 // jobs take long, so they log their progress too.
 var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true, "take": true}

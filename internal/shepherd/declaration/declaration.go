@@ -1,4 +1,4 @@
-// Package declaration reads the collections, aliases and tokens of a values file.
+// Package declaration reads the collections, aliases, tokens and objectives of a values file.
 package declaration
 
 import (
@@ -22,6 +22,7 @@ type File struct {
 	Collections Section[Collection]
 	Aliases     Section[Alias]
 	Tokens      Section[Token]
+	Objectives  Section[Objectives]
 }
 
 // Section keeps wrong declarations apart, so that they hold up no other.
@@ -117,6 +118,7 @@ func Parse(text []byte) (File, error) {
 	var values struct {
 		Collections, Aliases clusterapi.Object
 		Auth                 struct{ Tokens clusterapi.Object }
+		SLO                  struct{ Collections clusterapi.Object }
 	}
 	if secondDocument.Match(text) {
 		return File{}, errors.New("it has several YAML documents; merge them into one")
@@ -126,12 +128,13 @@ func Parse(text []byte) (File, error) {
 		return File{}, err
 	}
 	if json.Unmarshal(text, &values) != nil {
-		return File{}, errors.New("collections, aliases and auth.tokens must each be a map by name")
+		return File{}, errors.New("collections, aliases, auth.tokens and slo.collections must each be a map by name")
 	}
 	return File{
 		Collections: section[Collection]("collections", values.Collections, collectionKeys),
 		Aliases:     section[Alias]("aliases", values.Aliases, keys("collection movable", nil)),
 		Tokens:      section[Token]("auth.tokens", values.Auth.Tokens, keys("collections lifetime revision namespace", nil)),
+		Objectives:  section[Objectives]("slo.collections", values.SLO.Collections, keys("availability latency recall ef vector", nil)),
 	}, nil
 }
 

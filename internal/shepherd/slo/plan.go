@@ -1,0 +1,85 @@
+package slo
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+)
+
+const (
+	hits = 10
+	// defaultEF and tuningKey are those of the Go client (client/vector/tuning.go), which shepherd does not link.
+	defaultEF = 128
+	tuningKey = "search_tuning"
+)
+
+var errNoVector = errors.New("the collection has no such dense vector; set slo.collections.NAME.vector")
+
+// plan is how a collection is searched.
+type plan struct {
+	vector string
+	params clusterapi.Object
+	// bytes is the size of the vectors that one exact search compares.
+	bytes float64
+	// strict is nil if the strict mode is off.
+	strict clusterapi.Object
+}
+
+func planOf(d clusterapi.Description, declared declaration.Objectives) (plan, error) {
+	p := plan{vector: declared.Vector, params: clusterapi.Object{}}
+	vectors := d.Config.Child("params").Child("vectors")
+	if number(vectors["size"]) > 0 {
+		vectors = clusterapi.Object{"": map[string]any(vectors)}
+	}
+	names := slices.Sorted(maps.Keys(vectors))
+	if p.vector == "" && len(names) == 1 {
+		p.vector = names[0]
+	}
+	if vectors[p.vector] == nil {
+		return p, fmt.Errorf("%w to one of %q", errNoVector, names)
+	}
+	p.bytes = 4 * float64(d.Points) * float64(number(vectors.Child(p.vector)["size"]))
+	if strict := d.Config.Child("strict_mode_config"); strict["enabled"] == true {
+		p.strict = strict
+	}
+	if saved := d.Config.Child("metadata").Child(strings.TrimSuffix(tuningKey+":"+p.vector, ":")); number(saved["version"]) == 1 {
+		maps.Copy(p.params, saved.Child("params"))
+	}
+	p.params["hnsw_ef"] = p.within("search_max_hnsw_ef", cmp.Or(declared.EF, number(p.params["hnsw_ef"]), defaultEF))
+	return p, nil
+}
+
+// number returns 0 for anything but a whole number.
+func number(value any) int {
+	text, _ := value.(json.Number)
+	n, _ := text.Int64()
+	return int(n)
+}
+
+// within returns n, or a lower limit of the strict mode.
+func (p plan) within(limit string, n int) int { return min(n, cmp.Or(number(p.strict[limit]), n)) }
+
+// search returns the request for a vector or an id.
+func (p plan) search(query any) clusterapi.Object {
+	return clusterapi.Object{"query": query, "using": p.vector, "params": p.params, "limit": p.within("max_query_limit", hits)}
+}
+
+// exact asks for more hits than search, to see ties.
+func (p plan) exact(query any) clusterapi.Object {
+	return clusterapi.Object{"query": query, "using": p.vector, "params": clusterapi.Object{"exact": true}, "limit": p.within("max_query_limit", 2*hits)}
+}
+
+// sample asks for random points.
+func (p plan) sample(n int) clusterapi.Object {
+	return clusterapi.Object{
+		"query": clusterapi.Object{"sample": "random"}, "limit": p.within("max_query_limit", n),
+		"filter": clusterapi.Object{"must": clusterapi.Object{"has_vector": p.vector}},
+	}
+}
