@@ -28,3 +28,7 @@ audit:
   maxLogFiles: 168
   ship: {enabled: true}
   maxSize: 2Gi
+
+slo:
+  collections:
+    products: {availability: 99.9, latency: {under: 10ms, percent: 95}, recall: 0.95}

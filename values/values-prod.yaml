@@ -2,6 +2,7 @@
 #   kubectl create secret generic qdrant-keys \
 #     --from-literal=api-key="$(openssl rand -hex 32)" --from-literal=read-only-api-key="$(openssl rand -hex 32)"
 #   helm install q charts/qdrant -f values/values-prod.yaml
+# For a new installation, add values-hardened.yaml: TLS, the proxy, a load balancer, volume snapshots and a third replica.
 # Backups are off until you configure a bucket: see docs/operations/backup.md.
 # Requirements:
 # - the Prometheus operator (metrics.serviceMonitor, metrics.prometheusRule)
@@ -32,7 +33,7 @@ collection:
 
 hnsw:
   m: 64
-  # This is also the default hnsw_ef of a search. Send 512 with each request.
+  # This is also the default hnsw_ef of a search. Send the one that `vector tune` finds.
   efConstruct: 1024
   # In KiB, not in vectors: 20,000 vectors x 768 dimensions x 4 bytes / 1024 = 60,000.
   fullScanThresholdKb: 60000

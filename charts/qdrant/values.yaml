@@ -1090,6 +1090,9 @@ proxy:
     # -- Name of a Secret of type `kubernetes.io/tls`. nginx notices a renewed certificate automatically.
     # @type: name|null
     existingSecret: null
+    # -- Without `existingSecret`, serve the certificate of `tls`, which then has the names of the proxy's Services too. The
+    # proxy gets the private key of the peers.
+    shareServerCertificate: false
   # -- Resources of the container.
   resources:
     # -- Requests.
@@ -1628,6 +1631,18 @@ metrics:
     # -- Annotations, such as the Grafana folder.
     # @type: annotations
     annotations: {}
+
+# -- Service level objectives (docs/objectives.md). A probe measures them, and `metrics.prometheusRule` alerts on them.
+slo:
+  # -- Objectives by collection or alias: `availability` (percent), `latency` (`under` and `percent`) and `recall`, and the `ef`
+  # and `vector` of your searches. They require shepherd. With an API key, the probe gets the token `slo-probe`; the first
+  # token restarts the pods.
+  # @type: objectives
+  collections: {}
+  # -- Size of the vectors that exact searches may compare in an hour, shared by the collections with a `recall`. The recall
+  # is unknown if a collection's vectors exceed 4.8 % of its share.
+  # @pattern: ^[1-9][0-9]{0,5}[MGT]i?$
+  recallBudget: 100Gi
 
 ##@ Escape hatches
 

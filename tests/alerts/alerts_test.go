@@ -33,6 +33,7 @@ func TestEachAlertFires(t *testing.T) {
 	server, monitor := programs(t)
 	faults := maps.Clone(serverFaults)
 	maps.Copy(faults, shepherdFaults)
+	maps.Copy(faults, objectiveFaults)
 	p := startPrometheus(t, monitor)
 
 	var mu sync.Mutex
@@ -62,7 +63,7 @@ func TestEachAlertFires(t *testing.T) {
 func ownAlerts(t *testing.T) []string {
 	t.Helper()
 	var names []string
-	for _, file := range []string{"qdrant.yaml", "shepherd.yaml", "proxy.yaml"} {
+	for _, file := range []string{"qdrant.yaml", "shepherd.yaml", "proxy.yaml", "slo.yaml"} {
 		alerts, err := promcheck.Alerts(filepath.Join(chart.Dir(), "alerts", file))
 		require.NoError(t, err)
 		for _, alert := range alerts {

@@ -86,6 +86,7 @@ func renderRules(t *testing.T, namespace, alerts string) []byte {
 	}
 	values, err := yaml.Marshal(map[string]any{
 		"shepherd": map[string]any{"enabled": true, "image": map[string]any{"repository": "shepherd"}},
+		"slo":      map[string]any{"collections": map[string]any{"words": map[string]any{"recall": 0.95}}},
 		"proxy":    map[string]any{"enabled": true},
 		"metrics":  map[string]any{"prometheusRule": map[string]any{"enabled": true, "alerts": settings}},
 	})

@@ -130,9 +130,9 @@ suites:
       - "q-qdrant-restore: update coordination.k8s.io/leases"
       - "q-qdrant-restore: get persistentvolumeclaims"
   - name: volumes
-    subject: volume snapshots and their restores, growth, and volumes whose claims are lost
-    tests: [TestVolumes]
-    needs: [csi]
+    subject: the hardened profile; volume snapshots and their restores, growth, and volumes whose claims are lost
+    tests: [TestHardened, TestVolumes]
+    needs: [csi, nginx]
     uses:
       - "q-qdrant-growth: create apps/statefulsets"
       - "q-qdrant-growth: delete apps/statefulsets"

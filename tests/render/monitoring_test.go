@@ -193,7 +193,7 @@ func TestEachAlertHasAPage(t *testing.T) {
 		pages[strings.TrimSuffix(filepath.Base(file), ".md")] = string(text)
 	}
 	delete(pages, "README")
-	rule := chart.Render(t, withShepherd+withProxy+`metrics: {prometheusRule: {enabled: true}}`).PrometheusRule(t, chart.Fullname)
+	rule := chart.Render(t, withShepherd+withProxy+withObjectives+`metrics: {prometheusRule: {enabled: true}}`).PrometheusRule(t, chart.Fullname)
 	metrics := map[string][]string{}
 	for _, query := range queries(t, rule) {
 		_, alert, _ := strings.Cut(query.Source, ": ")
@@ -202,6 +202,9 @@ func TestEachAlertHasAPage(t *testing.T) {
 	for _, group := range rule.Spec.Groups {
 		for _, alert := range group.Rules {
 			name := alert.Alert
+			if alert.Record != "" {
+				continue
+			}
 			assert.Equal(t, "https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/"+name+".md", alert.Annotations["runbook_url"], name)
 			page, found := pages[name]
 			if !assert.True(t, found, "%s has no page in docs/alerts", name) {
@@ -231,10 +234,12 @@ func TestRunbooksCanBeElsewhere(t *testing.T) {
 func alertAnnotations(t *testing.T, values string) map[string]map[string]string {
 	t.Helper()
 	found := map[string]map[string]string{}
-	o := chart.Render(t, withShepherd+withProxy+"metrics: {prometheusRule: {enabled: true"+values+"}}")
+	o := chart.Render(t, withShepherd+withProxy+withObjectives+"metrics: {prometheusRule: {enabled: true"+values+"}}")
 	for _, group := range o.PrometheusRule(t, chart.Fullname).Spec.Groups {
 		for _, rule := range group.Rules {
-			found[rule.Alert] = rule.Annotations
+			if rule.Alert != "" {
+				found[rule.Alert] = rule.Annotations
+			}
 		}
 	}
 	require.NotEmpty(t, found)

@@ -128,7 +128,7 @@ http {
         keepalive 32;
         keepalive_time 5m;
     }
-    {{- if $proxy.tls.existingSecret }}
+    {{- if include "qdrant.proxy.tls.secretName" . }}
 
     # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
     map $nginx_version $certificate {

@@ -2,11 +2,16 @@
 Declared collections, aliases and tokens, and the audit log.
 */}}
 
-{{/* The tokens as JSON, without those that a later values file has set to null. */}}
+{{/* The tokens as JSON, with the probe's, and without those that a later values file has set to null. */}}
 {{- define "qdrant.tokens" -}}
 {{- $tokens := dict -}}
 {{- range $name, $token := .Values.auth.tokens -}}
 {{- if kindIs "map" $token }}{{ $_ := set $tokens $name $token }}{{ end -}}
+{{- end -}}
+{{- if and (include "qdrant.slo.enabled" .) (include "qdrant.auth.secretName" .) -}}
+{{- $access := dict -}}
+{{- range include "qdrant.slo.collections" . | fromJson | keys }}{{ $_ := set $access . "read" }}{{ end -}}
+{{- $_ := set $tokens "slo-probe" (dict "collections" $access) -}}
 {{- end -}}
 {{- toJson $tokens -}}
 {{- end }}

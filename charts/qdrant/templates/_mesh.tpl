@@ -38,7 +38,7 @@ Usage: {{ include "qdrant.mesh.protocols" (dict "root" . "proxy" true) | fromJso
 {{- $v := .root.Values -}}
 {{- $opaque := eq $v.tls.mode "strict" | ternary "tls" "" -}}
 {{- if .proxy -}}
-{{- $opaque = $v.proxy.proxyProtocol | ternary "tcp" (empty $v.proxy.tls.existingSecret | ternary "" "tls") -}}
+{{- $opaque = $v.proxy.proxyProtocol | ternary "tcp" (empty (include "qdrant.proxy.tls.secretName" .root) | ternary "" "tls") -}}
 {{- end -}}
 {{- $meshes := dict
   "istio" (dict "http" ($opaque | default "http") "grpc" ($opaque | default "grpc") "p2p" "tcp")

@@ -36,12 +36,13 @@ another job than the alerts expect.
   {{- include "qdrant.monitor.common" . | nindent 2 }}
 {{- end }}
 
-{{/* The selector of everything that has metrics: the servers, tend and the proxy. */}}
+{{/* The selector of everything that has metrics: the servers, tend, the proxy and the probe. */}}
 {{- define "qdrant.monitor.selector" -}}
 matchLabels:
   app.kubernetes.io/instance: {{ .Release.Name | quote }}
 matchExpressions:
-  - {key: app, operator: In, values: [{{ include "qdrant.name" . | quote }}, "{{ include "qdrant.name" . }}-shepherd", "{{ include "qdrant.name" . }}-proxy"]}
+  - {key: app, operator: In, values: [{{ include "qdrant.name" . | quote }}, "{{ include "qdrant.name" . }}-shepherd", "{{ include "qdrant.name" . }}-proxy"
+    {{- if include "qdrant.slo.enabled" . }}, "{{ include "qdrant.name" . }}-slo"{{ end }}]}
 {{- end }}
 
 {{- define "qdrant.monitor.common" -}}
@@ -84,7 +85,7 @@ literals that are replaced. Usage: {{ include "qdrant.alerts" (dict "root" $ "fi
 {{- range $group := get (fromYaml $rules) "groups" -}}
 {{- $kept := list -}}
 {{- range $rule := $group.rules -}}
-{{- $change := get $settings.alerts $rule.alert | default dict -}}
+{{- $change := get $settings.alerts (get $rule "alert") | default dict -}}
 {{- if ne (get $change "enabled" | toString) "false" -}}
 {{- with $change.for -}}{{- $_ := set $rule "for" . -}}{{- end -}}
 {{- with $change.severity -}}{{- $_ := set $rule.labels "severity" . -}}{{- end -}}

@@ -62,9 +62,19 @@ podAntiAffinity:
             {{- include "qdrant.proxy.selectorLabels" . | nindent 12 }}
 {{- end }}
 
+{{/* Not empty if the proxy serves the certificate of the servers. */}}
+{{- define "qdrant.proxy.tls.shared" -}}
+{{- with .Values.proxy }}{{ if and .enabled .tls.shareServerCertificate (not .tls.existingSecret) }}true{{ end }}{{ end }}
+{{- end }}
+
+{{/* The Secret with the proxy's certificate. Empty without TLS. */}}
+{{- define "qdrant.proxy.tls.secretName" -}}
+{{- if include "qdrant.proxy.tls.shared" . }}{{ include "qdrant.tls.secretName" . }}{{ else }}{{ .Values.proxy.tls.existingSecret | default "" }}{{ end }}
+{{- end }}
+
 {{/* Not empty if the entrance accepts only TLS. */}}
 {{- define "qdrant.entrance.tls" -}}
-{{- if .Values.proxy.enabled | ternary .Values.proxy.tls.existingSecret (eq .Values.tls.mode "strict") }}true{{ end }}
+{{- if .Values.proxy.enabled | ternary (include "qdrant.proxy.tls.secretName" .) (eq .Values.tls.mode "strict") }}true{{ end }}
 {{- end }}
 
 {{/* The Service that an Ingress and routes use. */}}
@@ -87,7 +97,7 @@ Those with a variable depend on the path; see files/nginx.conf.tpl.
   "Cross-Origin-Resource-Policy" "same-origin"
   "Cache-Control" "$caching"
   "Content-Security-Policy" "$policy" -}}
-{{- if .Values.proxy.tls.existingSecret -}}
+{{- if include "qdrant.proxy.tls.secretName" . -}}
 {{- $_ := set $headers "Strict-Transport-Security" "max-age=31536000; includeSubDomains" -}}
 {{- end -}}
 {{- range $name, $value := .Values.proxy.headers -}}
@@ -103,8 +113,9 @@ Usage: {{ include "qdrant.proxy.listen" (dict "root" . "port" 6333) }}
 {{- define "qdrant.proxy.listen" -}}
 {{- if or (not .root) (not .port) }}{{ fail "qdrant.proxy.listen: needs root and port" }}{{ end -}}
 {{- $proxy := .root.Values.proxy -}}
+{{- $tls := include "qdrant.proxy.tls.secretName" .root -}}
 {{- $host := include "qdrant.listensOnIPv6" .root | empty | ternary "" "[::]:" -}}
-{{ $host }}{{ .port }}{{ if $proxy.tls.existingSecret }} ssl{{ end }}{{ if or .http2 $proxy.tls.existingSecret }} http2{{ end }}{{ if $proxy.proxyProtocol }} proxy_protocol{{ end }}{{ if $host }} ipv6only=off{{ end }}
+{{ $host }}{{ .port }}{{ if $tls }} ssl{{ end }}{{ if or .http2 $tls }} http2{{ end }}{{ if $proxy.proxyProtocol }} proxy_protocol{{ end }}{{ if $host }} ipv6only=off{{ end }}
 {{- end }}
 
 {{- define "qdrant.proxy.limits" -}}
@@ -159,7 +170,7 @@ The sidecar with the metrics of the proxy. As a native sidecar, it still counts 
   env:
     - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
-    {{- if .Values.proxy.tls.existingSecret }}
+    {{- if include "qdrant.proxy.tls.secretName" . }}
     - {name: SHEPHERD_CERTIFICATE, value: /tls/tls.crt}
     {{- end }}
   ports:
@@ -173,7 +184,7 @@ The sidecar with the metrics of the proxy. As a native sidecar, it still counts 
     {{- include "qdrant.resources" .Values.shepherd.resources | nindent 4 }}
   securityContext:
     {{- toYaml .Values.securityContext | nindent 4 }}
-  {{- if .Values.proxy.tls.existingSecret }}
+  {{- if include "qdrant.proxy.tls.secretName" . }}
   volumeMounts:
     - {name: tls, mountPath: /tls, readOnly: true}
   {{- end }}

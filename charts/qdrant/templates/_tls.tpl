@@ -20,7 +20,8 @@
 {{/* The names of the servers' certificate, as a list: those of the pods, of the Services for clients, and tls.extraNames. */}}
 {{- define "qdrant.tls.names" -}}
 - {{ printf "*.%s" (include "qdrant.headless.domain" (dict "root" .)) | quote }}
-{{- range $service := list (include "qdrant.fullname" .) (printf "%s-clients" (include "qdrant.fullname" .)) }}
+{{- range $suffix := include "qdrant.proxy.tls.shared" . | empty | ternary list (list "-proxy" "-lb") | concat (list "" "-clients") }}
+{{- $service := print (include "qdrant.fullname" $) $suffix }}
 - {{ include "qdrant.service.domain" (dict "root" $ "service" $service) | quote }}
 - {{ printf "%s.%s.svc" $service $.Release.Namespace | quote }}
 - {{ printf "%s.%s" $service $.Release.Namespace | quote }}

@@ -21,7 +21,7 @@
 {{- $expressions := dict -}}
 {{- range $path, $content := $.Files.Glob "alerts/*.yaml" -}}
 {{- range get ($content | toString | fromYaml) "groups" -}}
-{{- range .rules -}}{{- $_ := set $expressions .alert .expr -}}{{- end -}}
+{{- range .rules -}}{{- if .alert }}{{ $_ := set $expressions .alert .expr }}{{ end -}}{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- range $name, $change := . -}}
@@ -32,6 +32,20 @@
 {{- else if and (hasKey $change "threshold") (or (not (regexMatch "^[0-9.]+$" (toString $change.threshold))) (not (regexMatch "[<>]=? [0-9.]+$" (get $expressions $name)))) -}}
 {{- $wrong = append $wrong (printf "metrics.prometheusRule.alerts.%s.threshold: is no number, or the alert compares with none; remove it" $name) -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+{{- $objectives := include "qdrant.slo.collections" . | fromJson -}}
+{{- if and $objectives (not (and $v.shepherd.enabled $v.metrics.enabled)) -}}
+{{- $wrong = append $wrong "slo.collections: shepherd's probe exports them as metrics; set shepherd.enabled=true and metrics.enabled=true" -}}
+{{- end -}}
+{{- if and $objectives (get $v.auth.tokens "slo-probe") -}}
+{{- $wrong = append $wrong "auth.tokens.slo-probe: is the token of the probe; use another name" -}}
+{{- end -}}
+{{- range $name, $of := $objectives -}}
+{{- if and (kindIs "map" $of.latency) (not (and $of.latency.under $of.latency.percent)) -}}
+{{- $wrong = append $wrong (printf "slo.collections.%s.latency: is incomplete; set a time and a percentage, such as {under: 10ms, percent: 95}" $name) -}}
+{{- else if not (or $of.availability $of.latency $of.recall) -}}
+{{- $wrong = append $wrong (printf "slo.collections.%s: has no objective; set availability, latency or recall" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $wrong -}}

@@ -10,6 +10,9 @@
 {{- if and $v.proxy.only (not $v.networkPolicy.enabled) -}}
 {{- $wrong = append $wrong "proxy.only: only a network policy can keep clients from the servers; set networkPolicy.enabled" -}}
 {{- end -}}
+{{- if and (include "qdrant.proxy.tls.shared" .) (ne $v.tls.mode "strict") -}}
+{{- $wrong = append $wrong "proxy.tls.shareServerCertificate: the servers have no certificate; set tls.mode=strict, or proxy.tls.existingSecret" -}}
+{{- end -}}
 {{- if and $v.proxy.proxyProtocol (not $v.proxy.trustedNetworks) -}}
 {{- $wrong = append $wrong "proxy.proxyProtocol: the proxy takes the client's address only from networks that it trusts; add that of the load balancer to proxy.trustedNetworks" -}}
 {{- end -}}

@@ -50,6 +50,9 @@ spec:
         - {port: 6338, protocol: TCP}
         {{- end }}
     {{- end }}
+    {{- if eq (include "qdrant.slo.via" $) "servers" }}
+    {{- include "qdrant.slo.ingress" $ | nindent 4 }}
+    {{- end }}
     {{- if $.Values.volumeSnapshots.enabled }}
     # The Job for volume snapshots reads the cluster, and has the sidecars sync their volumes.
     - from:

@@ -79,7 +79,7 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/nginx/qdrant, readOnly: true}
             - {name: tmp, mountPath: /tmp}
-            {{- if .Values.proxy.tls.existingSecret }}
+            {{- if include "qdrant.proxy.tls.secretName" . }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
             {{- if eq .Values.tls.mode "strict" }}
@@ -90,6 +90,14 @@ spec:
           configMap: {name: {{ include "qdrant.proxy.name" . | quote }}}
         - name: tmp
           emptyDir: {}
+        {{- if include "qdrant.proxy.tls.shared" . }}
+        - name: tls
+          secret:
+            secretName: {{ include "qdrant.tls.secretName" . | quote }}
+            items:
+              - {key: {{ .Values.tls.certKey | quote }}, path: tls.crt}
+              - {key: {{ .Values.tls.keyKey | quote }}, path: tls.key}
+        {{- end }}
         {{- with .Values.proxy.tls.existingSecret }}
         - name: tls
           secret: {secretName: {{ . | quote }}}

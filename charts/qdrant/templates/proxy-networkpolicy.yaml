@@ -11,7 +11,8 @@ spec:
   policyTypes: [Ingress, Egress]
   {{- $entrance := include "qdrant.networkPolicy.entrance" . }}
   {{- $scrapers := include "qdrant.proxy.measured" . | empty | ternary list .Values.networkPolicy.metrics }}
-  {{- if or $entrance $scrapers }}
+  {{- $probed := eq (include "qdrant.slo.via" .) "proxy" }}
+  {{- if or $entrance $scrapers $probed }}
   ingress:
     {{- with $entrance }}
     - from:
@@ -19,6 +20,9 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6334, protocol: TCP}
+    {{- end }}
+    {{- if $probed }}
+    {{- include "qdrant.slo.ingress" . | nindent 4 }}
     {{- end }}
     {{- with $scrapers }}
     - from:

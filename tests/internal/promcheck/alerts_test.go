@@ -23,6 +23,26 @@ var alertCases = map[string]struct {
 		fires:  []string{`up{job="qdrant", instance="a"} 0x90`},
 		silent: []string{`up{job="qdrant", instance="a"} 1x90`, `up{job="qdrant", instance="a"} 0 1x90`, `up{job="other", instance="a"} 0x90`},
 	},
+	"QdrantErrorBudgetFastBurn": {
+		fires:  []string{burning(15, "1h", "5m"), burning(7, "6h", "30m")},
+		silent: []string{burning(14, "1h", "5m"), burning(99, "1h", "6h"), burning(99, "5m", "30m")},
+	},
+	"QdrantErrorBudgetSlowBurn": {
+		fires:  []string{burning(4, "1d", "2h"), burning(2, "3d", "6h")},
+		silent: []string{burning(2, "1d", "2h"), burning(99, "1d", "3d"), burning(99, "2h", "6h")},
+	},
+	"QdrantRecallLow": {
+		fires:  []string{recallOf("0.94x90")},
+		silent: []string{recallOf("0.96x90"), recallOf("0.94x5 0.96x90")},
+	},
+	"QdrantRecallUnknown": {
+		fires:  []string{`shepherd_slo_recall_unknown{job="shepherd", reason="budget"} 1x90`},
+		silent: []string{`shepherd_slo_recall_unknown{job="shepherd", reason="collecting"} 1x90`},
+	},
+	"QdrantProbeAbsent": {
+		fires:  []string{`up{job="shepherd"} 1x90`, `shepherd_slo_events_total{job="shepherd"} 7x90`},
+		silent: []string{`shepherd_slo_events_total{job="shepherd"} 0+60x90`},
+	},
 	"QdrantMetricsAbsent": {
 		fires: []string{
 			`up{job="qdrant", instance="a"} 1x90`,
@@ -575,6 +595,19 @@ func volume(claim, available string) string {
 func inodes(free, all int) string {
 	return "\n" + `kubelet_volume_stats_inodes_free{namespace="qdrant", persistentvolumeclaim="qdrant-claims"} ` + constant(free) +
 		"\n" + `kubelet_volume_stats_inodes{namespace="qdrant", persistentvolumeclaim="qdrant-claims"} ` + constant(all)
+}
+
+func burning(rate int, windows ...string) (series string) {
+	for _, window := range windows {
+		series += "\nshepherd_slo:burn_rate:" + window + `{job="shepherd"} ` + constant(rate)
+	}
+	return series
+}
+
+func recallOf(samples string) string {
+	return `shepherd_slo_objective_ratio{job="shepherd", collection="c", objective="recall"} 0.95x90
+		shepherd_slo_objective_ratio{job="shepherd", collection="c", objective="availability"} 0.999x90
+		shepherd_slo_recall_ratio{job="shepherd", collection="c"} ` + samples
 }
 
 func constant(value int) string { return fmt.Sprintf("%dx90", value) }

@@ -71,6 +71,7 @@ func TestSelectorsHaveThePlaceholders(t *testing.T) {
 		"qdrant.yaml":     regexp.MustCompile(`job="qdrant"`),
 		"kubernetes.yaml": regexp.MustCompile(`namespace="qdrant",(pod=~"qdrant-pods"|persistentvolumeclaim=~"qdrant-claims"|horizontalpodautoscaler="qdrant-autoscaler")`),
 		"shepherd.yaml":   regexp.MustCompile(`^(shepherd_[a-z_]+|up)\{.*job="shepherd"`),
+		"slo.yaml":        regexp.MustCompile(`^shepherd_slo[\w:]+\{.*job="shepherd"`),
 		"proxy.yaml":      regexp.MustCompile(`^(shepherd_proxy_[a-z_]+|up)\{.*job="shepherd"`),
 	}
 	for _, file := range ruleFiles(t) {

@@ -364,7 +364,7 @@ metadata:
     app.kubernetes.io/version: 1.19.0
     helm.sh/chart: qdrant-CHART-VERSION
 data:
-  values-4a896cb0339c.json: |
+  values-a60b50bdefef.json: |
     {
       "aliases": {
         "products": {
@@ -377,6 +377,11 @@ data:
           "shop": {
             "collections": {
               "products": "write"
+            }
+          },
+          "slo-probe": {
+            "collections": {
+              "products": "read"
             }
           },
           "support": {
@@ -1234,6 +1239,14 @@ spec:
         - {port: 6333, protocol: TCP}
         # `shepherd audit` asks the sidecars while a peer is down.
         - {port: 6338, protocol: TCP}
+    - from:
+        - podSelector:
+            matchLabels:
+              app: qdrant-slo
+              app.kubernetes.io/name: qdrant-slo
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
     # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
     - from:
         - podSelector:
@@ -1810,7 +1823,7 @@ spec:
         - name: declarations
           configMap:
             name: q-qdrant-declarations
-            items: [{key: values-4a896cb0339c.json, path: values.json}]
+            items: [{key: values-a60b50bdefef.json, path: values.json}]
         - name: shepherd-token
           projected:
             sources:
@@ -2537,6 +2550,179 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
+# templates/slo-configmap.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: "q-qdrant-slo"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-slo
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-slo
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+data:
+  values-7bbdafca501f.json: |
+    {"slo": {"collections": {"products":{"availability":99.9,"latency":{"percent":95,"under":"10ms"},"recall":0.95}}}}
+---
+# templates/slo-deployment.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "q-qdrant-slo"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-slo
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-slo
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      app: qdrant-slo
+      app.kubernetes.io/name: qdrant-slo
+      app.kubernetes.io/instance: "q"
+  template:
+    metadata:
+      labels:
+        app: qdrant-slo
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/name: qdrant-slo
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 3000
+        runAsGroup: 2000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: "q-qdrant"
+      containers:
+        - name: shepherd-slo
+          image: "qdrant-shepherd:dev"
+          imagePullPolicy: Never
+          args: [slo]
+          env:
+            - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+            - {name: SHEPHERD_LOG_LEVEL, value: "info"}
+            - {name: SHEPHERD_URL, value: "http://q-qdrant.$(SHEPHERD_NAMESPACE).svc.cluster.local:6333"}
+            - {name: SHEPHERD_FILE, value: /qdrant/slo/values.json}
+            - {name: SHEPHERD_RECALL_BUDGET, value: "100Gi"}
+            - {name: SHEPHERD_API_KEY_FILE, value: /qdrant/slo/token}
+          ports:
+            - {name: shepherd, containerPort: 6338, protocol: TCP}
+          livenessProbe:
+            httpGet: {path: /healthz, port: shepherd}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /healthz, port: shepherd}
+            periodSeconds: 5
+            timeoutSeconds: 3
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: slo, mountPath: /qdrant/slo, readOnly: true}
+      volumes:
+        - name: slo
+          projected:
+            defaultMode: 0444
+            sources:
+              - configMap:
+                  name: q-qdrant-slo
+                  items: [{key: values-7bbdafca501f.json, path: values.json}]
+              - secret:
+                  name: q-qdrant-token-slo-probe
+                  items: [{key: token, path: token}]
+                  # tend writes the entry when the cluster is up.
+                  optional: true
+---
+# templates/slo-networkpolicy.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-slo"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-slo
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-slo
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-slo
+      app.kubernetes.io/name: qdrant-slo
+      app.kubernetes.io/instance: "q"
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
+      ports:
+        - {port: 6338, protocol: TCP}
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+---
+# templates/slo-service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-slo"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-slo
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-slo
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  clusterIP: None
+  
+  selector:
+    app: qdrant-slo
+    app.kubernetes.io/name: qdrant-slo
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
+---
 # templates/statefulset.yaml
 apiVersion: apps/v1
 kind: StatefulSet
@@ -3051,6 +3237,63 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: "q-qdrant-token-shop"
+subjects:
+  - kind: ServiceAccount
+    name: "q-shepherd"
+    namespace: "qdrant-test"
+---
+# tend writes the entry `token`. The manifest has no entries, so that an upgrade does not change them.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: "q-qdrant-token-slo-probe"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+type: Opaque
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: "q-qdrant-token-slo-probe"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["q-qdrant-token-slo-probe"]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "q-qdrant-token-slo-probe"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "q-qdrant-token-slo-probe"
 subjects:
   - kind: ServiceAccount
     name: "q-shepherd"

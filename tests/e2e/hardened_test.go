@@ -1,0 +1,99 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+// TestHardened: Given values-hardened.yaml on top of the production profile, and an objective; When a client connects through the load
+// balancer's Service; Then it speaks TLS to the proxy alone and stays with one peer, and the probe and the volume snapshots work.
+func TestHardened(t *testing.T) {
+	c := requireCluster(t)
+	requireNetworkPolicy(t, c)
+	driver := requireCSI(t, c)
+	requireImages(t, c, images.Nginx, images.Shepherd)
+	file, err := os.ReadFile("../../values/values-hardened.yaml")
+	require.NoError(t, err)
+	d := prepare(t, c)
+	d.shepherd = true
+	d.Install(t, release.Chart, d.values(t, string(file), smallLogs,
+		fmt.Sprintf("{persistence: {data: {storageClass: %s}}, volumeSnapshots: {className: %s}}", driver.StorageClass, driver.SnapshotClass),
+		// kind has no load balancer, so the test uses a node port, which must lead to both pods of the proxy.
+		"loadBalancer: {externalTrafficPolicy: Cluster}",
+		"{collections: {words: {config: {vectors: {size: 2, distance: Dot}}}}, slo: {collections: {words: {availability: 99.9, recall: 0.95}}}}"))
+	d.WaitReady(t, 3)
+	ca := d.followTrust(t)
+	p := &proxied{deployment: d}
+	p.awaitProxy(t, 2)
+	d.awaitActive(t, "words", 3)
+
+	balancer, err := c.CoreV1().Services(d.namespace).Get(t.Context(), "q-qdrant-lb", metav1.GetOptions{})
+	require.NoError(t, err)
+	nodes, err := c.NodePortTargets(t.Context(), balancer.Spec.Ports[0].NodePort)
+	require.NoError(t, err)
+	entrance := clusterapi.NewWithHTTP("https://"+nodes[0], d.keys["api-key"], &http.Client{Transport: &http.Transport{
+		DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: ca.pool.Load(), ServerName: "q-qdrant-lb"},
+	}})
+	require.NoError(t, entrance.Upsert(t.Context(), "words", clusterapi.Object{"id": 1, "vector": []int{1, 2}}))
+
+	t.Run("the_proxy_is_the_only_way_in", p.testOnlyWayIn)
+	t.Run("a_client_stays_with_one_peer", func(t *testing.T) {
+		// At the same time, or nginx would use one connection for all.
+		peers := make([]clusterapi.PeerID, 40)
+		var requests sync.WaitGroup
+		for i := range peers {
+			requests.Go(func() {
+				view, err := entrance.CollectionCluster(t.Context(), "words")
+				assert.NoError(t, err)
+				peers[i] = view.PeerID
+			})
+		}
+		requests.Wait()
+		assert.Len(t, slices.Compact(peers), 1)
+	})
+	t.Run("two_acknowledgements", func(t *testing.T) {
+		words, err := entrance.Describe(t.Context(), "words")
+		require.NoError(t, err)
+		assert.EqualValues(t, "2", words.Config.Child("params")["write_consistency_factor"])
+	})
+	t.Run("volume_snapshots", func(t *testing.T) {
+		assert.Contains(t, d.shell(t, "", runbook(t, "snapshots.md")[takeSet]), "kept 1 sets")
+	})
+	t.Run("the_probe_and_the_audit_log", func(t *testing.T) {
+		probes, err := c.Pods(t.Context(), d.namespace, "app=qdrant-slo")
+		require.NoError(t, err)
+		require.Len(t, probes, 1)
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			for _, name := range []string{"shepherd_slo_events_total", "shepherd_slo_exact_bytes_total"} {
+				value, err := d.metric(t.Context(), probes[0].Name, name)
+				require.NoError(c, err)
+				require.Positive(c, value, name)
+			}
+			var shipped string
+			for _, pod := range d.Pods(t) {
+				text, err := d.cluster.Logs(t.Context(), d.namespace, pod.Name, "shepherd-audit", false)
+				require.NoError(c, err)
+				shipped += text
+			}
+			assert.Positive(c, strings.Count(shipped, `"subject":"slo-probe"`))
+		}, timeouts.Rollout, 2*time.Second)
+	})
+}
