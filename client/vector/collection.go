@@ -16,19 +16,20 @@ import (
 
 // Collection reads and writes the documents of one collection. It is safe for concurrent use.
 type Collection[T any] struct {
-	db       *DB
-	name     string
-	codec    *codec.Codec[T]
-	schema   codec.Schema
-	optional *qdrant.WithVectorsSelector // the vectors that a document may lack; nil if there are none
-	server   *atomic.Pointer[properties[T]]
-	foreign  func(*DocumentError) // receives the points that SkipForeign leaves out; nil without it
-	reads    *qdrant.ReadConsistency
-	ordering *qdrant.WriteOrdering
-	shards   *qdrant.ShardKeySelector
-	unwaited bool
-	tenant   *tenant // nil unless Tenant has limited the collection
-	misuse   error   // of a method that returns a limited collection, for every later call to return
+	db         *DB
+	name       string
+	codec      *codec.Codec[T]
+	schema     codec.Schema
+	optional   *qdrant.WithVectorsSelector // the vectors that a document may lack; nil if there are none
+	server     *atomic.Pointer[properties[T]]
+	foreign    func(*DocumentError) // receives the points that SkipForeign leaves out; nil without it
+	reads      *qdrant.ReadConsistency
+	ordering   *qdrant.WriteOrdering
+	shards     *qdrant.ShardKeySelector
+	shardKeyOf func(T) any // of LoadByShardKey
+	unwaited   bool
+	tenant     *tenant // nil unless Tenant has limited the collection
+	misuse     error   // of a method that returns a limited collection, for every later call to return
 }
 
 // Open returns the collection with the given name or alias, for documents of type T. The struct tags of T are the

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/metadata"
 )
 
 // Deferral controls whether a Load delays building the index until all documents are loaded.
@@ -51,7 +53,7 @@ const (
 // going.
 const (
 	// deferralKey is the mark's key in the metadata. Its value is a struct of the three below.
-	deferralKey = "indexing_deferred"
+	deferralKey = metadata.Deferral
 	// deferralThreads is max_optimization_threads as it was: "auto" or a number.
 	deferralThreads = "max_optimization_threads"
 	// deferralSince is the time when it was deferred, in RFC 3339, for people who look.

@@ -21,7 +21,7 @@ type FormulaQuery struct {
 }
 
 // Formula scores the hits of other searches with an expression of their scores and payloads. The highest score comes
-// first.
+// first, so an expression that rises with a Euclid or Manhattan distance is ErrInvalid: use Neg(Score()).
 //
 //	popularity := vector.Mul(vector.Const(0.1), vector.Field("popularity").Or(0))
 //	vector.Formula(vector.Add(vector.Score(), popularity), vector.Fetch(query, vector.Limit(100)))

@@ -35,7 +35,7 @@ import (
 // machine shortly afterwards.
 func (c *Collection[T]) Load(ctx context.Context, documents iter.Seq2[T, error], o LoadOptions) (LoadStats, error) {
 	o, err := o.withDefaults(c.db.peers())
-	if err = errors.Join(err, c.misuse); err != nil {
+	if err = errors.Join(err, c.misuse, c.canMerge(o)); err != nil {
 		return LoadStats{}, fmt.Errorf("loading into collection %s: %w", c.name, err)
 	}
 	position := position{path: o.PositionFile}
@@ -44,7 +44,7 @@ func (c *Collection[T]) Load(ctx context.Context, documents iter.Seq2[T, error],
 			return LoadStats{}, fmt.Errorf("loading into collection %s: %w", c.name, err)
 		}
 	}
-	l := &load[T]{collection: c, options: o, ids: idset.New(o.RememberIDs), position: position, began: time.Now()}
+	l := &load[T]{collection: c, options: o, ids: idset.New(o.RememberIDs), routes: map[any]*route[T]{}, position: position, began: time.Now()}
 	l.stats = LoadStats{Phase: LoadUploading, Acknowledged: o.Skip, Streams: o.Streams}
 	err = l.run(ctx, documents)
 	err = errors.Join(err, l.position.end(l.stats, err))
@@ -77,8 +77,9 @@ type load[T any] struct {
 	options      LoadOptions
 	maxDocuments int // in a batch
 	ids          *idset.Set
-	deferral     *deferral // nil if there is none, or no longer
-	others       bool      // another load that was alive had deferred the index
+	routes       map[any]*route[T] // by shard key
+	deferral     *deferral         // nil if there is none, or no longer
+	others       bool              // another load that was alive had deferred the index
 	position     position
 	began        time.Time
 	stats        LoadStats
@@ -93,7 +94,7 @@ func (l *load[T]) run(ctx context.Context, documents iter.Seq2[T, error]) (err e
 	c.server.Store(c.propertiesOf(info))
 	l.stats.Estimated = strictmode.RefusesExact(info)
 	l.maxDocuments = min(batchLimit(info), fairShare(info, l.options.MaxStreams))
-	if c.schema.Version != "" {
+	if c.schema.Version != "" || l.options.Merge {
 		l.maxDocuments = min(l.maxDocuments, versionedBatch)
 	}
 	// Deferred, so that a sequence that panics does not keep the index away.
@@ -215,15 +216,14 @@ func (l *load[T]) restore(ctx context.Context) error {
 
 // upload sends all documents and returns when they are acknowledged.
 func (l *load[T]) upload(ctx context.Context, documents iter.Seq2[T, error]) error {
-	c := l.collection
 	free := make(chan *codec.Batch, l.options.MaxStreams+1)
-	send := func(ctx context.Context, batch *codec.Batch, rejected func()) error {
+	send := func(ctx context.Context, batch routedBatch[T], rejected func()) error {
 		// The connection retries calls.
-		if err := c.write(retry.Watch(ctx, rejected), batch, Filter{}, qdrant.UpdateMode_Upsert, false); err != nil {
+		if err := l.send(retry.Watch(ctx, rejected), batch); err != nil {
 			return err
 		}
 		select {
-		case free <- batch:
+		case free <- batch.Batch:
 		default:
 		}
 		return nil
@@ -248,11 +248,12 @@ func (l *load[T]) upload(ctx context.Context, documents iter.Seq2[T, error]) err
 
 // batches encodes the documents. It yields the batch before an error first, so that its documents can be
 // acknowledged.
-func (l *load[T]) batches(documents iter.Seq2[T, error], free <-chan *codec.Batch) iter.Seq2[pipeline.Batch[*codec.Batch], error] {
-	return func(yield func(pipeline.Batch[*codec.Batch], error) bool) {
+func (l *load[T]) batches(documents iter.Seq2[T, error], free <-chan *codec.Batch) iter.Seq2[pipeline.Batch[routedBatch[T]], error] {
+	return func(yield func(pipeline.Batch[routedBatch[T]], error) bool) {
 		batch := &codec.Batch{}
+		to := &route[T]{Collection: l.collection}
 		flush := func() bool {
-			full := pipeline.Batch[*codec.Batch]{Value: batch, Documents: batch.Len(), Bytes: batch.Bytes()}
+			full := pipeline.Batch[routedBatch[T]]{Value: routedBatch[T]{batch, to}, Documents: batch.Len(), Bytes: batch.Bytes()}
 			if full.Documents == 0 {
 				return true
 			}
@@ -272,11 +273,17 @@ func (l *load[T]) batches(documents iter.Seq2[T, error], free <-chan *codec.Batc
 			if err != nil {
 				err = fmt.Errorf("reading document %d: %w", position, err)
 			} else {
-				err = l.encode(batch, position, &document)
+				if next := l.routeOf(&document, to); next != to {
+					if !flush() {
+						return
+					}
+					to = next
+				}
+				err = l.encode(routedBatch[T]{batch, to}, position, &document)
 			}
 			if err != nil {
 				if flush() {
-					yield(pipeline.Batch[*codec.Batch]{}, err)
+					yield(pipeline.Batch[routedBatch[T]]{}, err)
 				}
 				return
 			}
@@ -289,22 +296,24 @@ func (l *load[T]) batches(documents iter.Seq2[T, error], free <-chan *codec.Batc
 		}
 		if n := position + 1; n < l.options.Skip {
 			err := fmt.Errorf("the sequence has only %d documents, but Skip is %d", n, l.options.Skip)
-			yield(pipeline.Batch[*codec.Batch]{}, err)
+			yield(pipeline.Batch[routedBatch[T]]{}, err)
 		}
 	}
 }
 
 // encode adds a document to the batch. It only remembers the id of a document that is skipped.
-func (l *load[T]) encode(batch *codec.Batch, position int, document *T) error {
+func (l *load[T]) encode(batch routedBatch[T], position int, document *T) error {
 	id, err := l.collection.codec.ID(document)
-	known := err == nil && !l.remember(id)
+	known := err == nil && !l.remember(batch.to.unique(id))
 	switch {
+	case batch.to.misuse != nil:
+		return &DocumentError{Position: position, ID: id, Field: "shard key", Reason: batch.to.misuse.Error()}
 	case position < l.options.Skip:
 		return nil
 	case known && !l.options.AllowDuplicates:
 		return &DocumentError{Position: position, ID: id, Field: "id", Reason: "an earlier document has the same"}
 	}
-	if err := l.collection.appendDocument(l.collection.server.Load().codec, batch, document); err != nil { // which also says what is wrong with the id
+	if err := l.collection.appendDocument(l.collection.server.Load().codec, batch.Batch, document); err != nil { // which also says what is wrong with the id
 		return documentAt(position, err)
 	}
 	return nil

@@ -1,9 +1,12 @@
 package vector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -49,8 +52,14 @@ func (l *load[T]) settle(ctx context.Context) error {
 func (l *load[T]) apply(ctx context.Context) error {
 	c := l.collection
 	request := barrier.Request(c.name)
-	request.Timeout = qdrant.PtrOf(uint64(applyStep / time.Second))
+	request.Timeout = qdrant.PtrOf(uint64(min(applyStep, cmp.Or(c.server.Load().timeout, applyStep)) / time.Second))
 	request.Ordering, request.ShardKeySelector = c.ordering, c.shards
+	if c.shardKeyOf != nil {
+		if len(l.routes) == 0 {
+			return nil
+		}
+		request.ShardKeySelector = c.WithShardKeys(slices.Collect(maps.Keys(l.routes))...).shards
+	}
 	queues := queues{moved: time.Now()}
 	for {
 		result, err := l.applyOnce(ctx, request)

@@ -55,6 +55,9 @@ type LoadOptions struct {
 	// AllowDuplicates lets a later document replace an earlier one with the same id. By default this is a
 	// *DocumentError.
 	AllowDuplicates bool
+	// Merge keeps the vectors and payload fields of a stored point that its document does not have; a null deletes a field. It is
+	// slower, needs Qdrant 1.17, and supports neither versions nor tenants.
+	Merge bool
 	// RememberIDs limits the memory for finding duplicates. Load remembers that many ids, or 64 times as many if
 	// they are numbers without large gaps, and compares later ids only with those. 0 means 2 Mi, which takes up to
 	// 80 MB. A negative number remembers none.

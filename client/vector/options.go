@@ -279,7 +279,7 @@ func Approximate() Option {
 }
 
 // PageSize is the number of documents that Scroll and Page read in one request. The default is 256. If the answer is
-// too large for one message, Scroll asks for fewer.
+// too large for one message or for the strict mode, they ask for fewer.
 func PageSize(n int) Option {
 	return optionNumber("PageSize", inScroll, n, 1, func(o *queryOptions, n *uint64) { o.pageSize = n })
 }

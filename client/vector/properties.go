@@ -8,6 +8,8 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
 )
@@ -19,18 +21,24 @@ type properties[T any] struct {
 	documents int             // the maximum in a request
 	// customSharding: the application has created the shards, for its shard keys.
 	customSharding bool
-	ef             uint64                  // the maximum of a search; 0 means no limit
-	timeout        time.Duration           // the maximum that a read may request; 0 means no limit
+	ef             uint64        // the maximum of a search; 0 means no limit
+	timeout        time.Duration // the maximum that a read may request; 0 means no limit
+	page           uint32        // the maximum of a scroll; 0 means no limit
+	vectors        map[string]*qdrant.VectorParams
 	tuning         map[string]SearchParams // by vector
 	read           time.Time
 }
 
 func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T] {
-	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info), tuning: c.tuningOf(info), read: time.Now()}
+	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info), vectors: vectorconfig.Dense(info), tuning: c.tuningOf(info), read: time.Now()}
 	p.codec = c.codec.Sized(p.sizes)
 	p.customSharding = info.GetConfig().GetParams().GetShardingMethod() == qdrant.ShardingMethod_Custom
 	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {
 		p.ef, p.timeout = uint64(strict.GetSearchMaxHnswEf()), time.Duration(strict.GetMaxTimeout())*time.Second
+		p.page = strict.GetMaxQueryLimit()
+		if rate := strict.GetReadRateLimit(); rate > 0 { // each point counts, and a call waits only some seconds for its turn
+			p.page = uint32(strictmode.Within(max(1, int(rate)/10), p.page))
+		}
 	}
 	return p
 }

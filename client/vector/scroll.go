@@ -81,6 +81,9 @@ func (c *Collection[T]) scroll(filter Filter, options []Option) (*qdrant.ScrollP
 	if o.pageSize != nil {
 		request.Limit = new(uint32(min(*o.pageSize, 1<<31)))
 	}
+	if most := c.server.Load().page; most > 0 {
+		*request.Limit = min(*request.Limit, most)
+	}
 	if o.from != nil {
 		request.Offset = o.from.Proto()
 	}

@@ -227,7 +227,10 @@ func (c *Collection[T]) completeAll(request *qdrant.QueryPoints, server *propert
 	if err := c.complete(request.GetQuery(), len(request.GetPrefetch()) > 0, &request.Using, server); err != nil {
 		return err
 	}
-	return c.completePrefetch(request.GetPrefetch(), server)
+	if err := c.completePrefetch(request.GetPrefetch(), server); err != nil {
+		return err
+	}
+	return checkOrder(request.GetQuery(), request.GetPrefetch(), server.vectors)
 }
 
 func (c *Collection[T]) completePrefetch(prefetch []*qdrant.PrefetchQuery, server *properties[T]) error {

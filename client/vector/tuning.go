@@ -50,11 +50,8 @@ type Tuning struct {
 	Limit  int          `json:"limit"`
 }
 
-const (
-	tuningKind = "search_tuning"
-	// tuningLife bounds how long a program searches with replaced parameters, or with those of an alias's former collection.
-	tuningLife = time.Minute
-)
+// tuningLife bounds how long a program searches with replaced parameters, or with those of an alias's former collection.
+const tuningLife = time.Minute
 
 // SaveTuning stores the parameters for a vector ("" is the unnamed one) in the metadata of a collection. Searches use them
 // unless an option or Config.EF says otherwise. Running programs follow within a minute.
@@ -63,14 +60,14 @@ func (db *DB) SaveTuning(ctx context.Context, collection, vector string, tuning 
 	if _, err := collectOptions(inSearch, []Option{tuning.Params}); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	return wrap(act, metadata.Write(ctx, db.Raw(), collection, metadata.Key(tuningKind, vector), tuning))
+	return wrap(act, metadata.Write(ctx, db.Raw(), collection, metadata.Key(metadata.Tuning, vector), tuning))
 }
 
 // tuningOf returns the saved parameters by vector. Searches go on without those that cannot be used.
 func (c *Collection[T]) tuningOf(info *qdrant.CollectionInfo) map[string]SearchParams {
 	saved := map[string]SearchParams{}
 	for name := range sizesOf(info) {
-		tuning, err := metadata.Read[Tuning](info, metadata.Key(tuningKind, name))
+		tuning, err := metadata.Read[Tuning](info, metadata.Key(metadata.Tuning, name))
 		if tuning != nil {
 			_, err = collectOptions(inSearch, []Option{tuning.Params})
 		}

@@ -15,6 +15,16 @@ import (
 // version is that of all records.
 const version = 1
 
+// The kinds of records.
+const (
+	Tuning = "search_tuning"
+	Model  = "embedding_model"
+	Metric = "custom_metric"
+)
+
+// Deferral is the key of the mark of a load that has delayed the index.
+const Deferral = "indexing_deferred"
+
 // Key returns the key of a kind of record about one vector.
 func Key(kind, vector string) string {
 	if vector == "" {

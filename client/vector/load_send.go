@@ -1,0 +1,90 @@
+package vector
+
+import (
+	"context"
+	"fmt"
+	"iter"
+
+	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
+	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
+)
+
+// LoadByShardKey is Load into a collection with CustomSharding. keyOf returns the shard key of a document, which must exist.
+// A batch ends where the key changes, so sort the documents by it.
+func (c *Collection[T]) LoadByShardKey(ctx context.Context, documents iter.Seq2[T, error], keyOf func(T) any, o LoadOptions) (LoadStats, error) {
+	routed := c.WithShardKeys()
+	routed.shardKeyOf = keyOf
+	routed.refuse(c.whole())
+	return routed.Load(ctx, documents, o)
+}
+
+// route is the collection, limited to the shard key of some documents.
+type route[T any] struct {
+	*Collection[T]
+	key any
+}
+
+type routedBatch[T any] struct {
+	*codec.Batch
+	to *route[T]
+}
+
+func (l *load[T]) routeOf(document *T, last *route[T]) *route[T] {
+	if l.collection.shardKeyOf == nil {
+		return last
+	}
+	key := l.collection.shardKeyOf(*document)
+	if _, err := shardKey(key); err != nil {
+		return &route[T]{Collection: l.collection.WithShardKeys(key)} // which refuses
+	}
+	if l.routes[key] == nil {
+		l.routes[key] = &route[T]{l.collection.WithShardKeys(key), key}
+	}
+	return l.routes[key]
+}
+
+// unique tells the points apart that have the same id under different shard keys.
+func (r *route[T]) unique(id ID) ID {
+	if r.key == nil {
+		return id
+	}
+	return NameID(fmt.Sprintf("%s %#v", id, r.key))
+}
+
+func (c *Collection[T]) canMerge(o LoadOptions) error {
+	switch {
+	case !o.Merge:
+		return nil
+	case c.tenant != nil || c.schema.Version != "":
+		return invalidf("Merge supports neither tenants nor documents with versions")
+	}
+	return c.db.supports(qdrant.UpdateMode_InsertOnly)
+}
+
+// send writes a batch without waiting until it is applied.
+func (l *load[T]) send(ctx context.Context, batch routedBatch[T]) error {
+	c := batch.to
+	if !l.options.Merge {
+		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_Upsert, false)
+	}
+	// New points are inserted first, because the other operations fail without their point.
+	operations := c.upserts(batch.Batch, Filter{}, qdrant.UpdateMode_InsertOnly)
+	vectors := &qdrant.PointsUpdateOperation_UpdateVectors{ShardKeySelector: c.shards}
+	for _, p := range operations[0].GetUpsert().GetPoints() {
+		if v := p.GetVectors(); v.GetVector() != nil || len(v.GetVectors().GetVectors()) > 0 {
+			vectors.Points = append(vectors.Points, &qdrant.PointVectors{Id: p.GetId(), Vectors: v})
+		}
+		if len(p.GetPayload()) > 0 {
+			operations = append(operations, qdrant.NewPointsUpdateSetPayload(&qdrant.PointsUpdateOperation_SetPayload{
+				Payload: p.GetPayload(), PointsSelector: qdrant.NewPointsSelector(p.GetId()), ShardKeySelector: c.shards,
+			}))
+		}
+	}
+	if len(vectors.Points) > 0 {
+		operations = append(operations, qdrant.NewPointsUpdateUpdateVectors(vectors))
+	}
+	_, err := c.db.Raw().UpdateBatch(retry.Repeatable(ctx), &qdrant.UpdateBatchPoints{CollectionName: c.name, Ordering: c.ordering, Operations: operations})
+	return err
+}
