@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"slices"
 
@@ -18,6 +19,9 @@ type document struct {
 	ID      vector.ID      `vector:",id"`
 	Vectors map[string]any `vector:",vectors"`
 	Payload map[string]any `vector:",payload"`
+	// Neither is stored as a field: the key routes the point, and the text is embedded.
+	shardKey any
+	text     string
 }
 
 // openToRead opens a collection without changing it.
@@ -40,4 +44,56 @@ func chooseVector(collection string, info *qdrant.CollectionInfo, given string) 
 		return "", commandline.Usage("collection %s has no unnamed vector: name one of %s with --vector-name", collection, quoted(vectors))
 	}
 	return slices.Collect(maps.Keys(vectors))[0], nil
+}
+
+// documents is a sequence that ends with its first error.
+type documents = iter.Seq2[document, error]
+
+// chunks yields the documents before an error first.
+func chunks(all documents, size int) iter.Seq2[[]document, error] {
+	return func(yield func([]document, error) bool) {
+		var chunk []document
+		var failure error
+		for d, err := range all {
+			if failure = err; err != nil {
+				break
+			}
+			if chunk = append(chunk, d); len(chunk) == size {
+				if !yield(chunk, nil) {
+					return
+				}
+				chunk = nil
+			}
+		}
+		if (len(chunk) == 0 || yield(chunk, nil)) && failure != nil {
+			yield(nil, failure)
+		}
+	}
+}
+
+func hasShardKeys(info *qdrant.CollectionInfo) bool {
+	return info.GetConfig().GetParams().GetShardingMethod() == qdrant.ShardingMethod_Custom
+}
+
+// ofShardKey limits a collection to a key, unless that is nil.
+func ofShardKey(c *vector.Collection[document], key any) *vector.Collection[document] {
+	if key == nil {
+		return c
+	}
+	return c.WithShardKeys(key)
+}
+
+// vectorNames returns the names of all vectors, sorted.
+func vectorNames(info *qdrant.CollectionInfo) []string {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(vectorconfig.Dense(info))), maps.Keys(vectorconfig.Sparse(info)))
+	slices.Sort(names)
+	return names
+}
+
+// idOrName reads an id, or a name that was loaded with --name-ids.
+func idOrName(text string) vector.ID {
+	if id, err := vector.ParseID(text); err == nil {
+		return id
+	}
+	return vector.NameID(text)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -33,7 +34,7 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 // Root returns the command with all its subcommands.
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("vector", "Loads vectors into Qdrant, searches them and looks into collections", version)
-	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand, tuneCommand, sizeCommand} {
+	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand, tuneCommand, sizeCommand, verifyCommand, promoteCommand, rollbackCommand} {
 		root.AddCommand(add(process))
 	}
 	return root
@@ -44,6 +45,7 @@ type settings struct {
 	process    Process
 	connection vectorflags.Connection
 	flags      *commandline.Set
+	noted      sync.Map
 }
 
 // command returns a subcommand with the flags of the connection. define adds its own flags, and run is called after
@@ -76,4 +78,11 @@ func (s *settings) connect(ctx context.Context) (*vector.DB, error) {
 // note prints a message for the user.
 func (s *settings) note(format string, args ...any) {
 	_, _ = fmt.Fprintf(s.process.Err, format+"\n", args...)
+}
+
+// noteOnce is note for what many rows or files have in common.
+func (s *settings) noteOnce(format string, args ...any) {
+	if _, before := s.noted.LoadOrStore(fmt.Sprintf(format, args...), true); !before {
+		s.note(format, args...)
+	}
 }

@@ -1,17 +1,15 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
+	"strings"
 
-	"github.com/qdrant/go-client/qdrant"
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
-	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -19,18 +17,26 @@ import (
 type copying struct {
 	target, keyFile, alias, filter string
 	pageSize, shards, replicas     int
+	vectorName, output             string
+	to                             destination
+	embedding                      embedding
 }
 
 func copyCommand(p Process) *cobra.Command {
 	c := &copying{}
 	cmd := command(p, "copy FROM TO", "Copy a collection within a cluster, or to another one", commandline.Arguments(2, 2), c.define, c.run)
-	cmd.Long = "Copy the documents of collection FROM to collection TO. TO is created with the settings and payload indexes of FROM if it does not exist.\n\n" +
+	cmd.Long = "Copy the documents of collection FROM to collection TO. TO is created with the settings, payload indexes and shard keys of FROM\n" +
+		"if it does not exist. With --embed, one vector is computed again from a payload field, for example with another model.\n\n" +
 		"With --alias, programs that use the alias change to the copy at the end. Documents that are written meanwhile may or may not be\n" +
 		"copied. Running the command again copies everything again."
 	return cmd
 }
 
 func (c *copying) define(f *commandline.Set) {
+	c.to.define(f)
+	c.embedding.defineWriting(f, "payload field")
+	f.StringVar(&c.vectorName, "vector-name", "", "with --embed: the vector to compute, which may be new; by default the unnamed or the only vector")
+	f.StringVar(&c.output, "output", "text", "text or json, of the summary")
 	f.StringVar(&c.target, "to", "", "address of the other cluster, as for --target; by default the same cluster")
 	f.StringVar(&c.keyFile, "to-api-key-file", "", "file of the API key of the other cluster; by default the same key")
 	f.IntVar(&c.shards, "shards", 0, "new collection: number of shards; 0 means that of FROM")
@@ -50,6 +56,12 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	}
 	if c.pageSize < 1 || c.shards < 0 || c.replicas < 0 {
 		return commandline.Usage("--page-size must be positive, and --shards and --replication-factor must not be negative")
+	}
+	if err := cmp.Or(checkOutput(c.output), c.embedding.checkWriting(s.flags)); err != nil {
+		return err
+	}
+	if c.vectorName != "" && c.embedding.field == "" {
+		return commandline.Usage("--vector-name is for --embed only")
 	}
 	if from == to && c.target == "" {
 		return commandline.Usage("FROM and TO are the same collection")
@@ -73,92 +85,88 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 		}
 		defer func() { err = errors.Join(err, other.Close()) }()
 	}
-	source, err := vector.Open[document](ctx, db, from, vector.ReadOnly())
+	source, err := openOrigin(ctx, s, db, from, filter)
 	if err != nil {
 		return err
 	}
-	info, err := source.Info(ctx)
-	if err != nil {
+	if err := c.to.find(ctx, s, other, to); err != nil {
 		return err
 	}
-	if err := c.create(ctx, other, to, info.Raw); err != nil {
+	if err := c.prepare(ctx, s, source); err != nil {
 		return err
 	}
-	copied, err := vector.Open[document](ctx, other, to, vector.MustExist())
-	if err != nil {
-		return err
-	}
-	total, err := expected(ctx, source, info, filter)
-	if err != nil {
-		return err
-	}
-	show := newReporter(s.process.Err, s.process.Terminal, from, 0, func() int64 { return int64(total) }) //nolint:gosec // a number of documents
-	stats, err := copied.Load(ctx, source.Scroll(ctx, filter, vector.PageSize(c.pageSize)), vector.LoadOptions{
-		DeferIndexing: vector.DeferAuto, Progress: show.update,
-	})
-	show.close(err == nil)
-	if err != nil {
-		return err
-	}
-	if c.alias != "" {
-		if err := other.Alias(ctx, c.alias, to); err != nil {
+	return c.copy(ctx, s, source)
+}
+
+// prepare creates the collection, or checks that the copy erases no vectors in it.
+func (c *copying) prepare(ctx context.Context, s *settings, source *origin) (err error) {
+	if c.embedding.field != "" {
+		if c.vectorName, err = chooseVector(source.c.Name(), source.info.Raw, c.vectorName); err != nil {
 			return err
 		}
+		for _, err = range c.documents(ctx, source) { // a wrong field creates nothing
+			break
+		}
+		if err = cmp.Or(err, c.embedding.connect(ctx, s, c.to.info, c.vectorName)); err != nil {
+			return err
+		}
+		source.resize(c.vectorName, len(c.embedding.model.Fingerprint))
 	}
-	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n", count(int64(stats.Documents)), to, pointsText(stats))
-	return err
-}
-
-// expected returns the number of documents that match, to show progress. It is an estimate if the collection allows no more.
-func expected(ctx context.Context, c *vector.Collection[document], info vector.Info, filter vector.Filter) (uint64, error) {
-	if strictmode.RefusesExact(info.Raw) {
-		return c.Count(ctx, filter, vector.Approximate())
+	if c.to.c == nil {
+		source.setShards(c.shards, c.replicas, 0)
+		err = c.to.create(ctx, source.definition)
+	} else if err = c.to.checkModels(source.definition); err == nil {
+		err = c.to.protect(ctx, c.documents(ctx, source), guard{erases: c.to.info.Points > 0 && len(vectorNames(c.to.info.Raw)) > 1, embedded: c.vectorName})
 	}
-	return c.Count(ctx, filter)
-}
-
-// create creates a collection with the settings and payload indexes of another one, unless it exists.
-func (c *copying) create(ctx context.Context, db *vector.DB, name string, like *qdrant.CollectionInfo) error {
-	there, err := db.HasCollection(ctx, name)
-	if err != nil || there {
+	if err != nil {
 		return err
 	}
-	if !vector.DeferredSince(like).IsZero() {
-		return fmt.Errorf("creating collection %s: a load has delayed the index of the other one: try again when it is over", name)
-	}
-	config, params := like.GetConfig(), like.GetConfig().GetParams()
-	if params.GetShardingMethod() == qdrant.ShardingMethod_Custom {
-		return fmt.Errorf("creating collection %s: the other one has shard keys: create it and its keys first", name)
-	}
-	request := &qdrant.CreateCollection{
-		CollectionName: name, VectorsConfig: params.GetVectorsConfig(), SparseVectorsConfig: params.GetSparseVectorsConfig(),
-		ShardNumber: new(params.GetShardNumber()), ReplicationFactor: params.ReplicationFactor, WriteConsistencyFactor: params.WriteConsistencyFactor,
-		HnswConfig: config.GetHnswConfig(), OptimizersConfig: config.GetOptimizerConfig(),
-		WalConfig: config.GetWalConfig(), QuantizationConfig: config.GetQuantizationConfig(), StrictModeConfig: config.GetStrictModeConfig(),
-		Metadata: config.GetMetadata(),
-	}
-	placement.SetPayload(request, placement.OfPayload(params))
-	if c.shards > 0 {
-		request.ShardNumber = new(uint32(min(c.shards, math.MaxInt32)))
-	}
-	if c.replicas > 0 {
-		request.ReplicationFactor = new(uint32(min(c.replicas, math.MaxInt32)))
-	}
-	if err := db.Raw().CreateCollection(ctx, request); err != nil {
-		return fmt.Errorf("creating collection %s: %w", name, err)
-	}
-	for field, index := range like.GetPayloadSchema() {
-		// The kinds of indexes in requests have the same names as those in responses, with a prefix.
-		kind, known := qdrant.FieldType_value["FieldType"+index.GetDataType().String()]
-		if !known {
-			return fmt.Errorf("indexing field %s of collection %s: the kind %s is not known", field, name, index.GetDataType())
-		}
-		_, err := db.Raw().CreateFieldIndex(ctx, &qdrant.CreateFieldIndexCollection{
-			CollectionName: name, FieldName: field, FieldType: new(qdrant.FieldType(kind)), FieldIndexParams: index.GetParams(), Wait: new(true),
-		})
-		if err != nil {
-			return fmt.Errorf("indexing field %s of collection %s: %w", field, name, err)
+	return c.embedding.save(ctx, &c.to, c.vectorName)
+}
+
+func (c *copying) documents(ctx context.Context, source *origin) documents {
+	return func(yield func(document, error) bool) {
+		for page, err := range source.pages(ctx, &cursor{}, vector.PageSize(c.pageSize)) {
+			if err != nil {
+				yield(document{}, err)
+			}
+			for _, one := range page {
+				if field := c.embedding.field; field != "" {
+					if one.text, _ = one.Payload[field].(string); strings.TrimSpace(one.text) == "" {
+						err = fmt.Errorf("point %s has no text in the field %s: name another with --embed, or leave such points out with --filter", one.ID, field)
+					}
+				}
+				if one.Vectors == nil {
+					one.Vectors = map[string]any{}
+				}
+				if !yield(one, err) || err != nil {
+					return
+				}
+			}
 		}
 	}
-	return nil
+}
+
+func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
+	show, err := source.reporter(ctx, source.c.Name(), 0)
+	if err != nil {
+		return err
+	}
+	all := c.embedding.embed(ctx, c.documents(ctx, source), c.vectorName, 0, nil)
+	stats, err := c.to.load(ctx, all, vector.LoadOptions{DeferIndexing: vector.DeferAuto, Progress: show.update})
+	show.close(err == nil)
+	if failed, is := errors.AsType[*vector.LoadError](err); is {
+		return fmt.Errorf("copying to collection %s: %w; the same command starts over", c.to.name, failed.Err)
+	}
+	if err == nil && c.alias != "" {
+		err = c.to.db.Alias(ctx, c.alias, c.to.name)
+	}
+	switch {
+	case err != nil:
+	case c.output == "json":
+		err = writeJSON(s.process.Out, map[string]any{"collection": c.to.name, "copied": stats.Documents, "points": stats.Points})
+	default:
+		_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n", count(int64(stats.Documents)), c.to.name, pointsText(stats))
+	}
+	return err
 }

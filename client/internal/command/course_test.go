@@ -180,16 +180,17 @@ func TestAnExportContinuesOnlyItsOwnRows(t *testing.T) {
 	}
 
 	interrupt()
-	require.NoError(t, os.Truncate(out, 100))
-	assert.Contains(t, d.run(args...).err, "--restart starts over", "the file is shorter")
+	require.NoError(t, os.Truncate(out+partialSuffix, 100))
+	assert.Contains(t, d.run(args...).err, "starting over", "the file is shorter")
 
 	interrupt()
-	require.NoError(t, os.Remove(out))
-	assert.Contains(t, d.run(args...).err, "--restart starts over", "the file is gone")
+	require.NoError(t, os.Remove(out+partialSuffix))
+	assert.Contains(t, d.run(args...).err, "starting over", "the file is gone")
 
 	interrupt()
 	require.Contains(t, d.run("export", "docs", out, "--no-payload", "--restart").err, "fbin has no ids")
-	assert.NoFileExists(t, out+".progress", "another export has replaced the file")
+	assert.NoFileExists(t, out+".progress", "another export has replaced the partial file")
+	assert.Contains(t, d.does("load", out, "--collection", "again"), "loaded 300 rows", "failed exports have left the complete one")
 }
 
 func TestLoadQueryInspectOfRealServers(t *testing.T) {
@@ -324,7 +325,7 @@ func refusals(d desk, dir string, rows [][]float32) {
 		{[]string{"load"}, commandline.ExitUsage, "usage: vector load FILE --collection NAME [flags]"},
 		{[]string{"load", numbers, "--collection", "x", "--distance", "cosinus"}, commandline.ExitUsage, `--distance: "cosinus" is not one of cosine, dot, euclid, manhattan`},
 		{[]string{"load", numbers, "--collection", "x", "--index", "lang"}, commandline.ExitUsage, `--index: "lang" is not FIELD:KIND`},
-		{[]string{"load", numbers, "--collection", "x", "--format", "csv"}, commandline.ExitUsage, `--format: "csv" is not one of`},
+		{[]string{"load", numbers, "--collection", "x", "--format", "xls"}, commandline.ExitUsage, `--format: "xls" is not one of`},
 		{[]string{"load", numbers, "--collection", "x", "--streams", "-1"}, commandline.ExitUsage, "must not be negative"},
 		{[]string{"load", numbers, "--collection", "x", "--batch-bytes", "33554433"}, commandline.ExitUsage, "--batch-bytes: 33554433 is more than 33554432"},
 		{[]string{"load", numbers, "--collection", "x", "--restart", "--continue"}, commandline.ExitUsage, "--restart and --continue cannot be used together"},
@@ -334,7 +335,7 @@ func refusals(d desk, dir string, rows [][]float32) {
 		{[]string{"query", "plain", "--vector", "[1,null]"}, commandline.ExitUsage, "--vector: number 1 is not valid in a vector"},
 		{[]string{"query", "plain", "--vector", "[]"}, commandline.ExitUsage, "--vector is empty"},
 		{[]string{"query", "plain", "--vector", "[1,2]"}, commandline.ExitFailed, "2 dimensions instead of 8"},
-		{[]string{"query", "plain", "--like", "abc"}, commandline.ExitUsage, "--like: "},
+		{[]string{"query", "plain", "--like", "abc"}, commandline.ExitFailed, "No point with id"},
 		{[]string{"query", "plain", "--like", "1", "--vector", "[1]"}, commandline.ExitUsage, "cannot be used together"},
 		{[]string{"query", "plain", "--like", "1", "--filter", "lang is en"}, commandline.ExitUsage, "--filter: at 6: after lang there must be one of"},
 		{[]string{"query", "plain", "--like", "1", "--limit", "0"}, commandline.ExitUsage, "--limit must be positive"},

@@ -7,22 +7,28 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/atomicfile"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 )
 
-const exportVersion = 2
+const (
+	// Before version 3, the rows of an unfinished export are in the file itself.
+	exportVersion = 3
+	partialSuffix = ".partial"
+)
 
 // exported is the progress of an export, in a file beside that which it writes.
 type exported struct {
 	Version int           `json:"version"`
 	Subject exportSubject `json:"export"`
 	// Command is the subject in a checkpoint without a version.
-	Command string              `json:"command,omitempty"`
-	Next    string              `json:"next"`
-	At      vectorfile.Position `json:"at"`
+	Command string `json:"command,omitempty"`
+	cursor
+	At vectorfile.Position `json:"at"`
 }
 
 // exportSubject is what is exported. Another export does not continue this one.
@@ -38,6 +44,9 @@ type exportSubject struct {
 	Payload      []string          `json:"payload,omitempty"`
 	NoPayload    bool              `json:"no_payload,omitempty"`
 	NoIDs        bool              `json:"no_ids,omitempty"`
+	// Vectors and ShardKeys are set if the rows have more than one dense vector.
+	Vectors   []string          `json:"vectors,omitempty"`
+	ShardKeys []json.RawMessage `json:"shard_keys,omitempty"`
 }
 
 // unversioned returns the subject as a checkpoint without a version has it.
@@ -46,42 +55,48 @@ func (s exportSubject) unversioned() string {
 		s.Target, s.Collection, s.Vector, s.Filter, s.Slice, s.NoPayload, s.IDColumn, s.VectorColumn, strings.Join(s.Payload, " "), s.NoIDs)
 }
 
-// resume returns the progress of an earlier export with the same parameters, or p.
-func (p exported) resume(record, path string) (exported, error) {
+// resume takes over the progress of an earlier export with the same parameters.
+func (p *exported) resume(s *settings, record, path string) error {
 	content, err := os.ReadFile(record)
 	if errors.Is(err, fs.ErrNotExist) {
-		return p, nil
+		return nil
 	}
 	var before exported
 	if err == nil {
 		err = json.Unmarshal(content, &before)
 	}
 	if err != nil {
-		return p, fmt.Errorf("reading the progress of an earlier export: %w; --restart starts over", err)
+		return fmt.Errorf("reading the progress of an earlier export: %w; --restart starts over", err)
 	}
 	if before.Version > exportVersion {
-		return p, fmt.Errorf("%s is from a newer version of vector: continue with that one; --restart starts over", record)
+		return fmt.Errorf("%s is from a newer version of vector: continue with that one; --restart starts over", record)
 	}
 	was := cmp.Or(before.Command, before.Subject.unversioned())
 	if was != p.Subject.unversioned() || before.Version > 0 && before.Subject.Format != p.Subject.Format {
-		return p, fmt.Errorf("%s belongs to an export of something else (%s); --restart starts over", record, was)
+		return fmt.Errorf("%s belongs to an export of something else (%s); --restart starts over", record, was)
 	}
 	if before.At.Rows == 0 {
-		return p, nil
+		return nil
 	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return p, fmt.Errorf("continuing an earlier export: %w; --restart starts over", err)
+	written := path + partialSuffix
+	if before.Version < exportVersion {
+		written = path
 	}
-	if info.Size() < before.At.Bytes {
-		return p, fmt.Errorf("%s has %d bytes, but the earlier export wrote %d; --restart starts over", path, info.Size(), before.At.Bytes)
+	switch info, err := os.Stat(written); {
+	case err != nil || info.Size() < before.At.Bytes:
+		s.note("%s does not have the rows of the earlier export: starting over", written)
+		return nil
+	case !slices.Equal(before.Subject.Vectors, p.Subject.Vectors) || !reflect.DeepEqual(before.Subject.ShardKeys, p.Subject.ShardKeys):
+		s.note("the earlier export had other vectors or shard keys: starting over")
+		return nil
 	}
-	p.Next, p.At = before.Next, before.At
-	return p, nil
+	p.cursor, p.At = before.cursor, before.At
+	s.note("continuing at row %s", count(p.At.Rows))
+	return os.Rename(written, path+partialSuffix)
 }
 
 // save writes the progress after everything that it counts is in the file.
-func (p exported) save(record string, out *vectorfile.Writer) (err error) {
+func (p *exported) save(record string, out *vectorfile.Writer) (err error) {
 	if p.At, err = out.Flush(); err != nil {
 		return err
 	}

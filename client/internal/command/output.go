@@ -2,6 +2,7 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -22,4 +23,13 @@ func writeJSON(out io.Writer, value any) error {
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(value)
+}
+
+// writeResult writes a result as --output says.
+func writeResult(s *settings, output string, result fmt.Stringer) error {
+	if output == "json" {
+		return writeJSON(s.process.Out, result)
+	}
+	_, err := fmt.Fprint(s.process.Out, result)
+	return err
 }

@@ -21,6 +21,8 @@ import (
 // query has the flags of the sub-command.
 type query struct {
 	vector, like, vectorName, filter, output string
+	text                                     string
+	embedding                                embedding
 	profile                                  string
 	limit, offset, ef                        int
 	exact, withVectors, noPayload            bool
@@ -33,7 +35,7 @@ func queryCommand(p Process) *cobra.Command {
 	q := &query{}
 	use := "query COLLECTION"
 	cmd := command(p, use, "Search a collection", commandline.Arguments(1, 1), q.define, q.run)
-	cmd.Long = "Search a collection for the points nearest to --vector, to the point --like, or to a vector on standard input.\n\n" +
+	cmd.Long = "Search a collection for the points nearest to --text, to --vector, to the point --like, or to a vector on standard input.\n\n" +
 		"A filter has the short form, with =, !=, <, <=, >, >=, in, not in, ~ (full text), exists, empty and null:\n\n" +
 		`  lang = en and year >= 2020 and not (tags in [draft, old] or title ~ "two words")` + "\n\n" +
 		"Or it is JSON, as in Qdrant's REST API: a condition, or several with must, should and must_not:\n\n" +
@@ -46,7 +48,9 @@ func queryCommand(p Process) *cobra.Command {
 func (q *query) define(f *commandline.Set) {
 	q.flags = f
 	f.StringVar(&q.vector, "vector", "", "vector to search for, as JSON: '[0.1, 0.2, …]'; without --vector and --like, it is read from standard input")
-	f.StringVar(&q.like, "like", "", "ID of a point; search for its nearest neighbors")
+	f.StringVar(&q.text, "text", "", "text to search for, embedded with the model of the collection")
+	q.embedding.define(f)
+	f.StringVar(&q.like, "like", "", "ID of a point, or its name from --name-ids; search for its nearest neighbors")
 	f.StringVar(&q.vectorName, "vector-name", "", "name of the vector in the collection; by default the unnamed or the only vector")
 	f.StringVar(&q.filter, "filter", "", "what hits must match")
 	f.IntVar(&q.limit, "limit", 10, "number of hits")
@@ -79,13 +83,29 @@ func (q *query) run(ctx context.Context, s *settings, args []string) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	c, info, err := openToRead(ctx, db, args[0])
+	name := args[0]
+	if nearest == nil { // the alias may move to another model between the embedding and the search
+		aliases, err := db.Aliases(ctx)
+		if err != nil {
+			return err
+		}
+		name = cmp.Or(aliases[name], name)
+	}
+	c, info, err := openToRead(ctx, db, name)
 	if err != nil {
 		return err
 	}
 	using, err := chooseVector(args[0], info.Raw, q.vectorName)
 	if err != nil {
 		return err
+	}
+	if nearest == nil {
+		if err := q.embedding.connect(ctx, s, info, using); err != nil {
+			return err
+		}
+		if nearest, err = q.embedding.query(ctx, q.text); err != nil {
+			return err
+		}
 	}
 	if using != "" {
 		options = append(options, vector.Using(using))
@@ -100,17 +120,19 @@ func (q *query) run(ctx context.Context, s *settings, args []string) (err error)
 	return q.table(s.process.Out, hits)
 }
 
-// nearest is what is searched for.
+// nearest is what is searched for; nil for a text.
 func (q *query) nearest(ctx context.Context, p Process) (vector.Query, error) {
+	if q.flags.Changed("text") {
+		if q.like+q.vector != "" || strings.TrimSpace(q.text) == "" {
+			return nil, commandline.Usage("--text must not be empty, and cannot be used with --vector or --like")
+		}
+		return nil, nil
+	}
 	if q.like != "" {
 		if q.vector != "" {
 			return nil, commandline.Usage("--vector and --like cannot be used together")
 		}
-		id, err := vector.ParseID(q.like)
-		if err != nil {
-			return nil, commandline.Usage("--like: %w", err)
-		}
-		return vector.NearestID(id), nil
+		return vector.NearestID(idOrName(q.like)), nil
 	}
 	where, text := "--vector", q.vector
 	if text == "" {
@@ -123,7 +145,7 @@ func (q *query) nearest(ctx context.Context, p Process) (vector.Query, error) {
 			text = strings.TrimSpace(string(content))
 		}
 		if text == "" {
-			return nil, commandline.Usage("nothing to search for: use --vector '[…]', --like ID, or a vector on standard input")
+			return nil, commandline.Usage("nothing to search for: use --text, --vector '[…]', --like ID, or a vector on standard input")
 		}
 	}
 	var numbers []*float64 // pointers tell null from 0

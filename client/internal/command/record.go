@@ -1,6 +1,8 @@
 package command
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,8 +23,8 @@ const recordEvery = time.Second
 
 // record is a file with the progress of a load and its parameters. nil saves nothing.
 type record struct {
-	path, file string
-	is         progress
+	path string
+	is   progress
 
 	mu    sync.Mutex
 	saved time.Time
@@ -40,21 +42,38 @@ type progress struct {
 	Acknowledged int               `json:"acknowledged"`
 }
 
-func newRecord(path, file, target, collection string, reading map[string]string) (*record, error) {
-	info, err := os.Stat(file)
-	if err != nil {
-		return nil, err
+// newRecord takes several files as one, with a digest of their names, their total size and the time of the last change.
+func newRecord(path string, files []string, target, collection string, reading map[string]string) (*record, error) {
+	is, names := progress{File: filepath.Base(files[0]), Reading: reading, Target: target, Collection: collection}, sha256.New()
+	for _, file := range files {
+		info, err := os.Stat(file)
+		if err != nil {
+			return nil, err
+		}
+		if is.Size += info.Size(); info.ModTime().After(is.Modified) {
+			is.Modified = info.ModTime().UTC()
+		}
+		relative, _ := filepath.Rel(filepath.Dir(files[0]), file)
+		_, _ = fmt.Fprintln(names, cmp.Or(relative, file))
 	}
-	return &record{path: path, file: file, is: progress{
-		File: filepath.Base(file), Size: info.Size(), Modified: info.ModTime().UTC(), Reading: reading, Target: target, Collection: collection,
-	}}, nil
+	if len(files) > 1 {
+		is.File += fmt.Sprintf(" and %d more (%.6x)", len(files)-1, names.Sum(nil))
+	}
+	return &record{path: path, is: is}, nil
+}
+
+// acknowledged returns the number of rows that was saved last.
+func (r *record) acknowledged() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.is.Acknowledged
 }
 
 // resume returns how many rows an earlier load with the same parameters has loaded. The progress of another load is
 // an error, unless restart is set or that load has loaded nothing. With changed, the size and time of the file may
 // differ.
 func (r *record) resume(restart, changed bool) (int, error) {
-	if restart {
+	if r == nil || restart {
 		return 0, nil
 	}
 	content, err := os.ReadFile(r.path)
@@ -140,6 +159,7 @@ func (r *record) remove() error {
 	if r == nil {
 		return nil
 	}
+	_ = os.RemoveAll(r.journalDirectory()) // a cache
 	if err := os.Remove(r.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("removing the progress of the load: %w", err)
 	}

@@ -3,24 +3,23 @@ package command
 import (
 	"context"
 	"fmt"
-	"iter"
 
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/barrier"
-	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
 // lostRows describes why a collection cannot have the rows that an earlier load acknowledged, for example because it
 // was dropped and filled with other rows since. It returns "" if the collection may have them. It checks the first
 // and the last row.
-func lostRows(ctx context.Context, db *vector.DB, c *vector.Collection[document], file *vectorfile.File, skip int) (string, error) {
-	first, err := idAt(file, 0)
+func lostRows(ctx context.Context, to *destination, rows *source, skip int) (string, error) {
+	db, c := to.db, to.c
+	first, err := idAt(rows, 0)
 	if err != nil {
 		return "", err
 	}
-	last, err := idAt(file, int64(skip-1))
+	last, err := idAt(rows, skip-1)
 	if err != nil {
 		return "", err
 	}
@@ -32,8 +31,8 @@ func lostRows(ctx context.Context, db *vector.DB, c *vector.Collection[document]
 		}
 		return "", nil
 	}
-	if what, err := lost(); what == "" || err != nil {
-		return "", err
+	if what, err := lost(); what == "" || err != nil || hasShardKeys(to.info.Raw) { // which the barrier would have to name
+		return what, err
 	}
 	// What is acknowledged may still wait in the server's queues.
 	result, err := db.Raw().Delete(ctx, barrier.Request(c.Name()))
@@ -47,19 +46,9 @@ func lostRows(ctx context.Context, db *vector.DB, c *vector.Collection[document]
 }
 
 // idAt returns the id of a row.
-func idAt(file *vectorfile.File, at int64) (vector.ID, error) {
-	if first, numbered := file.NumberedFrom(); numbered {
-		return vector.Num(first + uint64(at)), nil
+func idAt(rows *source, at int) (vector.ID, error) {
+	for row, err := range rows.from(at) {
+		return row.ID, err
 	}
-	if err := file.Skip(at); err != nil {
-		return vector.ID{}, err
-	}
-	defer func() { _ = file.Skip(0) }()
-	next, stop := iter.Pull2(file.Rows())
-	defer stop()
-	row, err, there := next()
-	if !there {
-		err = fmt.Errorf("the file has only %d rows", at)
-	}
-	return row.ID, err
+	return vector.ID{}, fmt.Errorf("the file has only %d rows", at)
 }

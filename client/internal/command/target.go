@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,8 +11,8 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/metadata"
 	"github.com/qdrant-shepherd/shepherd/client/internal/placement"
-	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -35,7 +36,7 @@ func (t *target) define(f *commandline.Set) {
 	f.StringVar(&t.collection, "collection", "", "the collection (required)")
 	f.StringVar(&t.vectorName, "vector-name", "", "name of the vector in the collection; by default the unnamed vector")
 	f.BoolVar(&t.mustExist, "must-exist", false, "do not create the collection")
-	f.StringVar(&t.distance, "distance", "cosine", "cosine, dot, euclid or manhattan")
+	f.StringVar(&t.distance, "distance", "cosine", "cosine (which normalizes the vectors), dot, euclid or manhattan")
 	f.IntVar(&t.shards, "shards", 0, "new collection: number of shards; 0 uses the default of the server")
 	f.IntVar(&t.replicas, "replication-factor", 0, "new collection: number of replicas of each shard; 0 uses the default of the server")
 	f.IntVar(&t.consistency, "write-consistency-factor", 0, "new collection: number of replicas that must confirm a write; 0 uses the default of the server")
@@ -87,91 +88,88 @@ func (t *target) check() (err error) {
 		if at < 1 || !known {
 			return commandline.Usage("--index: %q is not FIELD:KIND with one of %s", index, strings.Join(slices.Sorted(maps.Keys(fieldTypes)), ", "))
 		}
-		t.fields = append(t.fields, &qdrant.CreateFieldIndexCollection{CollectionName: t.collection, FieldName: index[:at], FieldType: &kind, Wait: qdrant.PtrOf(true)})
+		t.fields = append(t.fields, &qdrant.CreateFieldIndexCollection{FieldName: index[:at], FieldType: &kind})
 	}
 	return nil
 }
 
-func (t *target) quantized() ([]vector.Setting, error) {
+func (t *target) quantized() (*qdrant.QuantizationConfig, error) {
+	const pinned = qdrant.Memory_Pinned
 	return commandline.OneOf("quantization", t.quantization,
-		commandline.Word[[]vector.Setting]("none", nil),
-		commandline.Word("int8", []vector.Setting{vector.Quantized(vector.Int8(0.99, true))}),
-		commandline.Word("binary", []vector.Setting{vector.Quantized(vector.Binary(true))}),
-		commandline.Word("turbo", []vector.Setting{vector.Quantized(vector.Turbo(qdrant.TurboQuantBitSize_Bits4, true))}))
+		commandline.Word[*qdrant.QuantizationConfig]("none", nil),
+		commandline.Word("int8", qdrant.NewQuantizationScalar(placement.Set(&qdrant.ScalarQuantization{Type: qdrant.QuantizationType_Int8, Quantile: new(float32(0.99))}, pinned))),
+		commandline.Word("binary", qdrant.NewQuantizationBinary(placement.Set(&qdrant.BinaryQuantization{}, pinned))),
+		commandline.Word("turbo", qdrant.NewQuantizationTurbo(placement.Set(&qdrant.TurboQuantization{Bits: qdrant.TurboQuantBitSize_Bits4.Enum()}, pinned))))
 }
 
-// settings are those of a new collection.
-func (t *target) settings(dimension int) []vector.Setting {
-	list, _ := t.quantized()
-	if t.shards > 0 {
-		list = append(list, vector.Shards(t.shards))
-	}
-	if t.replicas > 0 {
-		list = append(list, vector.ReplicationFactor(t.replicas))
-	}
-	if t.consistency > 0 {
-		list = append(list, vector.WriteConsistencyFactor(t.consistency))
-	}
-	params := &qdrant.VectorParams{Size: uint64(dimension), Distance: t.compare}
-	if t.onDisk {
-		placement.Set(params, qdrant.Memory_Cold)
-	}
-	return append(list, vector.RawSetting(func(c *qdrant.CreateCollection) {
-		if t.graph != [2]int{} {
-			c.HnswConfig = &qdrant.HnswConfigDiff{}
+// definitionFor returns a collection with the vectors of a document.
+func definitionFor(example document) (d definition) {
+	r, dense, sparse := &qdrant.CreateCollection{}, map[string]*qdrant.VectorParams{}, map[string]*qdrant.SparseVectorParams{}
+	for name, v := range example.Vectors {
+		switch v := v.(type) {
+		case []float32:
+			dense[name] = &qdrant.VectorParams{Size: uint64(len(v)), Distance: qdrant.Distance_Cosine}
+		case [][]float32:
+			dense[name] = &qdrant.VectorParams{Size: uint64(len(v[0])), Distance: qdrant.Distance_Cosine, MultivectorConfig: &qdrant.MultiVectorConfig{}}
+		default:
+			sparse[name], r.SparseVectorsConfig = &qdrant.SparseVectorParams{}, qdrant.NewSparseVectorsConfig(sparse)
 		}
-		if m := uint64(t.graph[0]); m > 0 {
-			c.HnswConfig.M = &m
-		}
-		if ef := uint64(t.graph[1]); ef > 0 {
-			c.HnswConfig.EfConstruct = &ef
-		}
-		c.VectorsConfig = qdrant.NewVectorsConfig(params)
-		if t.vectorName != "" {
-			c.VectorsConfig = qdrant.NewVectorsConfigMap(map[string]*qdrant.VectorParams{t.vectorName: params})
-		}
-	}))
+	}
+	if example.shardKey != nil {
+		r.ShardingMethod = qdrant.ShardingMethod_Custom.Enum()
+	}
+	d.Collection.request = r
+	d.setDense(dense)
+	return d
 }
 
-// open finds or creates the collection, sees that the file fits into it, and has its fields indexed.
-func (t *target) open(ctx context.Context, s *settings, db *vector.DB, dimension int) (c *vector.Collection[document], created bool, err error) {
-	there, err := db.HasCollection(ctx, t.collection)
-	if err != nil {
-		return nil, false, err
+// override applies the flags that are given.
+func (t *target) override(d definition, flags *commandline.Set) {
+	r := d.Collection.request
+	d.setShards(t.shards, t.replicas, t.consistency)
+	if flags.Changed("quantization") {
+		r.QuantizationConfig, _ = t.quantized() // check has seen it
 	}
-	settings := t.settings(dimension)
-	if there || t.mustExist {
-		settings = []vector.Setting{vector.MustExist()}
+	if t.graph != [2]int{} {
+		r.HnswConfig = cmp.Or(r.HnswConfig, &qdrant.HnswConfigDiff{})
 	}
-	if c, err = vector.Open[document](ctx, db, t.collection, settings...); err != nil {
-		return nil, false, err
+	if m := uint64(t.graph[0]); m > 0 {
+		r.HnswConfig.M = &m
 	}
-	info, err := c.Info(ctx)
-	if err != nil {
-		return nil, false, err
+	if ef := uint64(t.graph[1]); ef > 0 {
+		r.HnswConfig.EfConstruct = &ef
 	}
-	if err := t.fits(info.Raw, dimension, len(s.flags.Given("distance")) > 0); err != nil {
-		return nil, false, fmt.Errorf("loading into collection %s: %w", t.collection, err)
+	for name, params := range d.dense() {
+		if flags.Changed("distance") {
+			params.Distance = t.compare
+		}
+		if t.onDisk {
+			placement.Set(params, qdrant.Memory_Cold)
+		}
+		if t.graph != [2]int{} || len(flags.Given("quantization", "distance", "shards")) > 0 {
+			delete(r.GetMetadata(), metadata.Key(metadata.Tuning, name))
+		}
 	}
-	if given := s.flags.Given(creating...); there && len(given) > 0 {
-		s.note("collection %s is there already: --%s only counts when it is created", t.collection, strings.Join(given, ", --"))
-	}
+}
+
+// index creates the payload indexes of the flags.
+func (t *target) index(ctx context.Context, db *vector.DB, info *qdrant.CollectionInfo) error {
 	for _, field := range t.fields {
-		if "FieldType"+info.Raw.GetPayloadSchema()[field.FieldName].GetDataType().String() == field.GetFieldType().String() {
+		if "FieldType"+info.GetPayloadSchema()[field.FieldName].GetDataType().String() == field.GetFieldType().String() {
 			continue // creating it again takes more rights than loading does
 		}
-		if _, err := db.Raw().CreateFieldIndex(ctx, field); err != nil {
-			return nil, false, fmt.Errorf("indexing field %s of collection %s: %w", field.FieldName, t.collection, err)
+		if err := createIndex(ctx, db, t.collection, field); err != nil {
+			return err
 		}
 	}
-	return c, !there, nil
+	return nil
 }
 
 // fits compares the collection with the file, and with the distance if that was asked for.
-func (t *target) fits(info *qdrant.CollectionInfo, dimension int, distance bool) error {
-	vectors := vectorconfig.Dense(info)
+func (t *target) fits(vectors map[string]*qdrant.VectorParams, dimension int, distance bool) error {
 	params, there := vectors[t.vectorName]
 	switch {
+	case dimension == 0: // the rows name their vectors, and each is checked
 	case !there && t.vectorName == "":
 		return fmt.Errorf("it has no unnamed vector: name one of %s with --vector-name", quoted(vectors))
 	case !there:

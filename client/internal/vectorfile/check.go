@@ -8,6 +8,13 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
+func checkRow(row Row, dimension int) error {
+	if len(row.Vector) == 0 && (row.Vectors != nil || row.Text != "") {
+		return nil
+	}
+	return checkVector(row.Vector, dimension)
+}
+
 // checkVector refuses what a server would refuse, or worse, would take: it stores NaN without a word. dimension 0
 // takes any.
 func checkVector(v []float32, dimension int) error {
@@ -73,5 +80,5 @@ func textID(text string, names bool) (id vector.ID, named bool, err error) {
 	case len(text) > 64:
 		text = text[:64] + "…"
 	}
-	return vector.ID{}, false, fmt.Errorf("the id %q is neither a number nor a UUID", text)
+	return vector.ID{}, false, fmt.Errorf("the id %q is neither a number nor a UUID; --name-ids turns names into UUIDs", text)
 }

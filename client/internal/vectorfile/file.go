@@ -1,4 +1,4 @@
-// Package vectorfile reads files of vectors: fbin, npy, JSON lines and parquet. A reader holds a few rows at a time.
+// Package vectorfile reads and writes files of vectors. A reader holds a few rows at a time.
 // It does not trust the sizes that a header declares: it allocates only what the file can contain. Every error names
 // its row.
 package vectorfile
@@ -10,9 +10,6 @@ import (
 	"iter"
 	"math"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -22,49 +19,14 @@ import (
 // (validate_nonzerou64_range_min_1_max_65536 in its source).
 const MaxDimension = 65536
 
-// Format is a file format.
-type Format string
-
-// The formats. JSONLines may be packed with gzip.
-const (
-	FBin      Format = "fbin"
-	NPY       Format = "npy"
-	JSONLines Format = "jsonl"
-	Parquet   Format = "parquet"
-)
-
-// Formats returns all formats, in the order of the help texts.
-func Formats() []Format { return []Format{FBin, NPY, JSONLines, Parquet} }
-
-// FormatOf returns the format for the name of a file: .fbin, .npy, .jsonl, .ndjson (also with .gz) or .parquet.
-func FormatOf(path string) (Format, error) {
-	name := strings.ToLower(filepath.Base(path))
-	switch filepath.Ext(strings.TrimSuffix(name, ".gz")) {
-	case ".jsonl", ".ndjson":
-		return JSONLines, nil
-	case ".fbin":
-		return unpacked(FBin, name)
-	case ".npy":
-		return unpacked(NPY, name)
-	case ".parquet":
-		return unpacked(Parquet, name)
-	}
-	return "", fmt.Errorf("the name %s does not determine the format; the extension must be .fbin, .npy, .jsonl, .ndjson or .parquet", filepath.Base(path))
-}
-
-func unpacked(f Format, name string) (Format, error) {
-	if strings.HasSuffix(name, ".gz") {
-		return "", fmt.Errorf("%s: a compressed %s file cannot be read; decompress it first", name, f)
-	}
-	return f, nil
-}
-
 // Options configures how a file is read. The zero value suits most files.
 type Options struct {
 	// Format overrides the format that the file name determines.
 	Format Format
-	// IDColumn and VectorColumn are the names of columns in JSON lines and parquet. Empty means "id" and "vector".
+	// IDColumn and VectorColumn are the names of columns. Empty means "id", and "vector" or the only column of vectors.
 	IDColumn, VectorColumn string
+	// TextColumn, unless it is empty, is read into Row.Text instead of a vector.
+	TextColumn string
 	// Payload lists the columns to read as payload. nil means all other columns.
 	Payload []string
 	// Number uses the number of the row in the file, starting at 0, plus FirstID as its id. Formats without columns
@@ -76,14 +38,24 @@ type Options struct {
 	NameIDs bool
 	// Dimension is the required dimension of each vector. 0 means that of the header or of the first row.
 	Dimension int
-	// MaxLine is the maximum length of a line of JSON in bytes. 0 means 16 MiB.
+	// MaxLine is the maximum length of a row of text in bytes. 0 means 16 MiB.
 	MaxLine int
+	// Note, unless it is nil, receives what was guessed or changed, perhaps repeatedly.
+	Note func(format string, args ...any)
+
+	cellTypes map[string]cellTypes // of the columns of CSV, shared by the files of a Set
 }
 
 // Row is a vector with its id and payload.
 type Row struct {
-	ID     vector.ID
+	ID vector.ID
+	// Vector is the dense vector of the vector column. It may be nil if Vectors is not, or if there is a Text.
 	Vector []float32
+	// Vectors has a []float32, a [][]float32 or a vector.Sparse by its name in the collection.
+	Vectors map[string]any
+	// ShardKey is nil, a string or a uint64.
+	ShardKey any
+	Text     string
 	// Payload contains strings, bools, int64, float64, nil, []any and map[string]any.
 	Payload map[string]any
 
@@ -135,7 +107,8 @@ type File struct {
 	format    Format
 	options   Options
 	source    source
-	closer    io.Closer
+	closers   []io.Closer
+	first     *Row
 	rows      int64
 	dimension int
 	start     int64
@@ -144,13 +117,6 @@ type File struct {
 
 // Open opens a file and reads as much as is needed for its dimension: the header, or the first row.
 func Open(path string, o Options) (*File, error) {
-	format := o.Format
-	if format == "" {
-		var err error
-		if format, err = FormatOf(path); err != nil {
-			return nil, err
-		}
-	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -162,60 +128,113 @@ func Open(path string, o Options) (*File, error) {
 	if !info.Mode().IsRegular() {
 		return nil, errors.Join(fmt.Errorf("opening %s: it is not a regular file", path), file.Close())
 	}
-	f, err := New(file, info.Size(), path, format, o)
+	f, err := New(file, info.Size(), path, o.Format, o)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	f.closer = file
+	f.closers = append(f.closers, file)
 	return f, nil
 }
 
-// New reads an open file of size bytes. name is used in errors, and its extension determines whether JSON lines are
-// compressed.
+// New reads an open file of size bytes. Without a format, its name or else its content determines one.
 func New(r io.ReaderAt, size int64, name string, format Format, o Options) (*File, error) {
-	o = o.withDefaults()
-	if !slices.Contains(Formats(), format) {
-		return nil, fmt.Errorf("opening %s: there is no format %q", name, format)
-	}
-	f := &File{name: name, format: format, options: o}
-	var err error
-	switch format {
-	case FBin:
-		f.source, err = openFBin(r, size, o)
-	case NPY:
-		f.source, err = openNPY(r, size, o)
-	case JSONLines:
-		f.source, err = openJSONLines(r, size, strings.HasSuffix(strings.ToLower(name), ".gz"), o)
-	case Parquet:
-		f.source, err = openParquet(r, size, o)
+	f := &File{name: name, format: format, options: o.withDefaults()}
+	err := f.open(content{r, size, name})
+	if err == nil {
+		err = f.readShape()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("opening %s: %w", name, err)
+		return nil, errors.Join(fmt.Errorf("opening %s: %w", name, err), f.Close())
 	}
-	f.rows, f.dimension = f.source.shape()
-	switch {
+	return f, nil
+}
+
+func (f *File) open(c content) (err error) {
+	if f.format == "" {
+		f.format, _ = FormatOf(c.name) // or else by the content
+	}
+	if !f.format.isText() && c.compression(f.format) != "" {
+		if c, err = f.decompress(c); err != nil {
+			return err
+		}
+	}
+	if f.format == "" {
+		if f.format, err = detect(c.r, c.size); err != nil {
+			return err
+		}
+	}
+	var t table
+	switch f.format {
+	case JSONLines, Points:
+		t = &jsonFile{content: c, maxLine: f.options.MaxLine, points: f.format == Points}
+	case CSV:
+		t, err = openCSV(c, f.options)
+	case Parquet:
+		t, err = openParquet(c.r, c.size)
+	case Arrow:
+		t, err = openArrow(c)
+	case NPZ:
+		t, err = openNPZ(c, &f.options)
+	default:
+		return f.openMatrix(c)
+	}
+	if err == nil {
+		f.source, err = newLayout(t, f.format, f.options)
+	}
+	return err
+}
+
+func (f *File) decompress(c content) (content, error) {
+	unpacked, err := c.stream()
+	if err != nil {
+		return c, err
+	}
+	copied, err := newSpool(unpacked)
+	if err != nil {
+		return c, err
+	}
+	f.closers = append(f.closers, copied)
+	return content{r: copied.file, size: copied.size}, nil
+}
+
+func (f *File) openMatrix(c content) (err error) {
+	f.options.Number = true
+	switch o := f.options; {
+	case o.IDColumn+o.VectorColumn+o.TextColumn != "" || len(o.Payload) > 0:
+		err = fmt.Errorf("%s has no columns; remove --id-column, --vector-column, --payload and --embed", f.format)
+	case f.format == NPY:
+		f.source, err = openNPY(c.r, c.size, o)
+	case matrixNumbers[f.format] != "":
+		f.source, err = openBinary(c.r, c.size, f.format, o)
+	default:
+		err = fmt.Errorf("there is no format %q", f.format)
+	}
+	return err
+}
+
+func (f *File) readShape() (err error) {
+	switch f.rows, f.dimension = f.source.shape(); {
 	case f.rows == 0:
 		f.dimension = 0 // whatever the header says: there is no vector that has it
 	case f.dimension < 0:
 		f.dimension, err = f.firstDimension()
 	default:
-		err = f.checkDimension()
+		if err = f.checkDimension(); err == nil {
+			f.first = &Row{Vector: make([]float32, f.dimension)}
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("opening %s: %w", name, err)
-	}
-	return f, nil
+	return err
 }
 
 func (o Options) withDefaults() Options {
-	if o.IDColumn == "" {
-		o.IDColumn = "id"
-	}
-	if o.VectorColumn == "" {
-		o.VectorColumn = "vector"
-	}
 	if o.MaxLine == 0 {
 		o.MaxLine = 16 << 20
+	}
+	if o.Note == nil {
+		o.Note = func(string, ...any) {}
+	}
+	if o.cellTypes == nil {
+		o.cellTypes = map[string]cellTypes{}
 	}
 	return o
 }
@@ -243,18 +262,19 @@ func (f *File) firstDimension() (int, error) {
 		return 0, nil
 	}
 	if err == nil {
-		err = checkVector(row.Vector, f.options.Dimension)
+		err = checkRow(row, f.options.Dimension)
 	}
 	if err != nil {
 		return 0, &RowError{Row: 0, Err: err}
 	}
+	f.first = &row
 	return len(row.Vector), nil
 }
 
 // Format returns the format of the file.
 func (f *File) Format() Format { return f.format }
 
-// Dimension returns the dimension of the vectors, or 0 if the file has no rows.
+// Dimension returns the dimension of the vectors, or 0 if the first row has no Vector.
 func (f *File) Dimension() int { return f.dimension }
 
 // Len returns the number of rows, or -1 if it is known only at the end of the file (JSON lines).
@@ -262,11 +282,6 @@ func (f *File) Len() int64 { return f.rows }
 
 // Share returns the part of the file that Rows has read, between 0 and 1. It is safe to call from other goroutines.
 func (f *File) Share() float64 { return math.Float64frombits(f.share.Load()) }
-
-// NumberedFrom returns the id of the first row if rows are numbered.
-func (f *File) NumberedFrom() (first uint64, numbered bool) {
-	return f.options.FirstID, f.options.Number || f.format == FBin || f.format == NPY
-}
 
 // Skip sets the row at which Rows starts, counted from 0. It is free for fbin and npy. For parquet, Rows skips the
 // row groups before it and reads the previous rows of its own group. For JSON lines, Rows reads all lines before it
@@ -300,7 +315,7 @@ func (f *File) Rows() iter.Seq2[Row, error] {
 				return
 			}
 			if err == nil {
-				err = checkVector(row.Vector, f.dimension)
+				err = checkRow(row, f.dimension)
 			}
 			if err != nil {
 				id := ""
@@ -318,9 +333,9 @@ func (f *File) Rows() iter.Seq2[Row, error] {
 }
 
 // Close closes the file.
-func (f *File) Close() error {
-	if f.closer == nil {
-		return nil
+func (f *File) Close() (err error) {
+	for _, closer := range f.closers {
+		err = errors.Join(err, closer.Close())
 	}
-	return f.closer.Close()
+	return err
 }

@@ -224,16 +224,16 @@ func TestWhatIsRefused(t *testing.T) {
 		"lines: ragged":             {line("{\"id\":1,\"vector\":[1,2]}\n\n{\"id\":2,\"vector\":[1]}\n"), Options{}, "reading rows.jsonl: row 1 (id 2): 1 dimensions instead of 2"},
 		"lines: no JSON":            {line("{\"id\":1,\"vector\":[1,2]}\n\n{\"id\":2,\n"), Options{}, "row 1: line 3: it is not JSON: unexpected end of JSON input"},
 		"lines: NaN":                {line(`{"id":1,"vector":[1,NaN]}`), Options{}, "row 0: line 1: it is not JSON: invalid character 'N'"},
-		"lines: a list":             {line(`[1,2]`), Options{}, "line 1: it is not a JSON object"},
+		"lines: a list":             {line(`[1,2]`), Options{}, "row 0: it is not a JSON object"},
 		"lines: null":               {line(`null`), Options{}, "line 1: it is null"},
-		"lines: no id":              {line(`{"vector":[1]}`), Options{}, `line 1: there is no "id" (rows can be numbered instead)`},
+		"lines: no id":              {line(`{"vector":[1]}`), Options{}, "there is no column id; the file has vector; name the IDs with --id-column, or number the rows with --number"},
 		"lines: negative id":        {line(`{"id":-1,"vector":[1]}`), Options{}, `line 1: id: the id "-1" is neither a number nor a UUID`},
 		"lines: fraction as id":     {line(`{"id":1.5,"vector":[1]}`), Options{}, `id: the id "1.5" is neither`},
 		"lines: word as id":         {line(`{"id":"abc","vector":[1]}`), Options{}, `id: the id "abc" is neither`},
 		"lines: empty id":           {line(`{"id":"","vector":[1]}`), Options{NameIDs: true}, `id: the id is empty`},
 		"lines: null id":            {line(`{"id":null,"vector":[1]}`), Options{}, `id: it is neither a number nor text`},
 		"lines: large id":           {line(`{"id":18446744073709551616,"vector":[1]}`), Options{}, `id: the id "18446744073709551616" is neither`},
-		"lines: no vector":          {line(`{"id":1}`), Options{}, `row 0: line 1: there is no "vector"`},
+		"lines: no vector":          {line(`{"id":1}`), Options{}, "there is no column vector; the file has id; name the vectors with --vector-column"},
 		"lines: empty":              {line(`{"id":1,"vector":[ ]}`), Options{}, "row 0: the vector is empty"},
 		"lines: null in vector":     {line(`{"id":1,"vector":[1,null]}`), Options{}, "vector: number 1 of the vector is null"},
 		"lines: text in vector":     {line(`{"id":1,"vector":[1,"2"]}`), Options{}, `vector: number 1 of the vector is "2"`},
@@ -347,7 +347,7 @@ func TestFormatOf(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, want, got)
 	}
-	for _, name := range []string{"a.csv", "fbin", "", "a.fbin.gz", "a.parquet.gz"} {
+	for _, name := range []string{"a.txt", "fbin", "", "a.gz"} {
 		_, err := FormatOf(name)
 		assert.Error(t, err, name)
 	}

@@ -2,6 +2,8 @@ package vectorfile
 
 import (
 	"math"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,7 +33,9 @@ func fuzz(f *testing.F, format Format, name string) {
 				return
 			}
 			read++
-			require.Len(t, row.Vector, file.Dimension())
+			if row.Vectors == nil && file.Dimension() > 0 {
+				require.Len(t, row.Vector, file.Dimension())
+			}
 			for _, x := range row.Vector {
 				require.False(t, math.IsNaN(float64(x)) || math.IsInf(float64(x), 0))
 			}
@@ -50,3 +54,16 @@ func FuzzNPY(f *testing.F)       { fuzz(f, NPY, "rows.npy") }
 func FuzzJSONLines(f *testing.F) { fuzz(f, JSONLines, "rows.jsonl") }
 func FuzzPacked(f *testing.F)    { fuzz(f, JSONLines, "rows.jsonl.gz") }
 func FuzzParquet(f *testing.F)   { fuzz(f, Parquet, "rows.parquet") }
+
+func FuzzAnyFormat(f *testing.F) {
+	files, err := filepath.Glob("testdata/*.*")
+	require.NoError(f, err)
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		require.NoError(f, err)
+		f.Add(content, uint8(0))
+	}
+	f.Add([]byte("title\nid;vector;n\n1;[1,2];1,5\n"), uint8(0))
+	f.Add([]byte(`[{"id":1,"$qdrant":{"vector":{"a":[[1]]}}}]`), uint8(0))
+	fuzz(f, "", "data")
+}

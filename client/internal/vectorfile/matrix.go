@@ -14,6 +14,7 @@ type matrix struct {
 	rows      int64
 	dimension int
 	width     int // bytes of a number
+	prefix    int // bytes of the dimension before each row
 	// decode turns the bytes of a row into numbers.
 	decode  func(encoded []byte, into []float32) error
 	firstID uint64
@@ -27,7 +28,7 @@ func newMatrix(m matrix, size int64) (*matrix, error) {
 	if m.dimension < 0 || m.dimension > MaxDimension || m.dimension == 0 && m.rows > 0 {
 		return nil, fmt.Errorf("the header declares %d dimensions: a vector has 1 to %d", m.dimension, MaxDimension)
 	}
-	row := int64(m.dimension) * int64(m.width)
+	row := m.stride()
 	body := size - m.offset
 	switch {
 	case m.rows == 0 && body == 0:
@@ -42,13 +43,15 @@ func newMatrix(m matrix, size int64) (*matrix, error) {
 	return &m, nil
 }
 
+func (m *matrix) stride() int64 { return int64(m.prefix) + int64(m.dimension)*int64(m.width) }
+
 func (m *matrix) shape() (int64, int) { return m.rows, m.dimension }
 
 func (m *matrix) from(row int64) (cursor, error) {
 	if row > m.rows {
 		return nil, fmt.Errorf("the file has %d rows", m.rows)
 	}
-	stride := int64(m.dimension) * int64(m.width)
+	stride := m.stride()
 	section := io.NewSectionReader(m.r, m.offset+row*stride, (m.rows-row)*stride)
 	return &matrixCursor{matrix: m, row: row, from: bufio.NewReaderSize(section, 1<<20), encoded: make([]byte, stride)}, nil
 }
@@ -79,13 +82,16 @@ func (c *matrixCursor) next() (Row, error) {
 		}
 		return Row{ID: id, identified: true}, err
 	}
+	if m.prefix > 0 && int32At(c.encoded, 0) != int64(m.dimension) {
+		return Row{ID: id, identified: true}, fmt.Errorf("%d dimensions instead of %d", int32At(c.encoded, 0), m.dimension)
+	}
 	if len(c.free) < m.dimension {
 		rows := min(max(1, int64(slab/m.dimension)), m.rows-c.row)
 		c.free = make([]float32, rows*int64(m.dimension))
 	}
 	v := c.free[:m.dimension:m.dimension]
 	c.free = c.free[m.dimension:]
-	if err := m.decode(c.encoded, v); err != nil {
+	if err := m.decode(c.encoded[m.prefix:], v); err != nil {
 		return Row{ID: id, identified: true}, err
 	}
 	c.row++

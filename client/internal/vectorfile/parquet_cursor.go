@@ -14,6 +14,10 @@ import (
 // all columns, and may be of any length.
 type parquetCursor struct {
 	file    *parquetFile
+	nodes   []*node // the columns that are read, without floats
+	floats  *column // the vectors, if they are lists of floats
+	leaves  []*column
+	record  []field
 	groups  []parquet.RowGroup
 	group   int             // the first one that has not been begun
 	columns []*columnReader // of the one before it, nil at its end
@@ -35,20 +39,24 @@ func (c *parquetCursor) close() {
 	c.columns = nil
 }
 
-func (c *parquetCursor) next() (row Row, err error) {
+func (*parquetCursor) line() int { return 0 }
+
+func (c *parquetCursor) next() (_ []field, err error) {
 	defer recoverPanic(&err)
 	if err := c.advance(); err != nil {
-		return Row{}, err
+		return nil, err
 	}
-	if row, err = c.file.read(c.values, c.row); err != nil {
-		return row, err
-	}
+	c.record = c.record[:0]
 	if c.invalid != nil {
-		return row, fmt.Errorf("%s: %w", c.file.vector.name, c.invalid)
+		c.record = append(c.record, field{c.floats.name, c.invalid})
+	} else if c.floats != nil {
+		c.record = append(c.record, field{c.floats.name, c.vector})
 	}
-	row.Vector = c.vector
+	for _, n := range c.nodes {
+		c.record = append(c.record, field{n.name, n.read(c.values)})
+	}
 	c.row++
-	return row, nil
+	return c.record, nil
 }
 
 // advance reads the values of the next row.
@@ -67,7 +75,7 @@ func (c *parquetCursor) advance() (err error) {
 	}
 	for _, column := range c.columns {
 		var values []parquet.Value
-		if column.column == c.file.vector {
+		if column.column == c.floats {
 			c.vector, c.invalid, err = column.nextVector()
 		} else {
 			values, err = column.next()
@@ -88,12 +96,12 @@ func (c *parquetCursor) advance() (err error) {
 func (c *parquetCursor) begin() error {
 	group, meta := c.groups[c.group], c.file.file.Metadata().RowGroups[c.group]
 	chunks := group.ColumnChunks()
-	for _, column := range c.file.columns() {
+	for _, column := range c.leaves {
 		at := column.leaf.Index()
 		if err := c.file.checkPages(meta.Columns[at].MetaData); err != nil {
 			return fmt.Errorf("column %s: %w", strings.Join(meta.Columns[at].MetaData.PathInSchema, "."), err)
 		}
-		c.columns = append(c.columns, &columnReader{column: column, isVector: column == c.file.vector, pages: chunks[at].Pages(), buffer: make([]parquet.Value, 1024)})
+		c.columns = append(c.columns, &columnReader{column: column, isVector: column == c.floats, pages: chunks[at].Pages(), buffer: make([]parquet.Value, 1024)})
 	}
 	c.left = group.NumRows()
 	c.group++

@@ -37,10 +37,8 @@ func TestParquetPagesLargerThanTheyClaim(t *testing.T) {
 
 // understate lets the first page of vectors declare fewer bytes than it has.
 func understate(t *testing.T, content []byte, claim int32) {
-	opened, err := openParquet(bytes.NewReader(content), int64(len(content)), Options{}.withDefaults())
+	p, err := openParquet(bytes.NewReader(content), int64(len(content)))
 	require.NoError(t, err)
-	p, is := opened.(*parquetFile)
-	require.True(t, is)
 	meta := p.file.Metadata().RowGroups[0].Columns[p.vector.leaf.Index()].MetaData
 	header, length, err := p.pageHeader(meta.DataPageOffset, meta.TotalCompressedSize)
 	require.NoError(t, err)
@@ -99,10 +97,8 @@ func TestParquetListsOfText(t *testing.T) {
 
 func TestParquetColumnsThatAreNotWanted(t *testing.T) {
 	content := parquetOf(t, vectors(10, 3))
-	opened, err := openParquet(bytes.NewReader(content), int64(len(content)), Options{}.withDefaults())
+	p, err := openParquet(bytes.NewReader(content), int64(len(content)))
 	require.NoError(t, err)
-	p, is := opened.(*parquetFile)
-	require.True(t, is)
 	for _, c := range p.payload {
 		clear(content[p.file.Metadata().RowGroups[0].Columns[c.leaf.Index()].MetaData.DataPageOffset:][:20])
 	}

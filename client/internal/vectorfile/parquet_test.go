@@ -6,7 +6,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -84,28 +83,9 @@ func TestParquetRefuses(t *testing.T) {
 		Score  *float64   `parquet:"score,optional"`
 		Bytes  []byte     `parquet:"bytes,optional"`
 	}
-	type nested struct {
-		ID     int64                  `parquet:"id"`
-		Vector []float32              `parquet:"vector,list"`
-		In     struct{ A, B []int32 } `parquet:"in"`
-	}
-	type old struct {
-		ID     int64            `parquet:"id"`
-		Vector []float32        `parquet:"vector,list"`
-		At     deprecated.Int96 `parquet:"at"`
-	}
-	type decimal struct {
-		ID     int64     `parquet:"id"`
-		Vector []float32 `parquet:"vector,list"`
-		Price  int64     `parquet:"price,decimal(2:10)"`
-	}
 	type noList struct {
 		ID     int64   `parquet:"id"`
 		Vector float32 `parquet:"vector"`
-	}
-	type wholeNumbers struct {
-		ID     int64   `parquet:"id"`
-		Vector []int32 `parquet:"vector,list"`
 	}
 	one := pointer(float32(1))
 	nan := float32(0)
@@ -122,14 +102,9 @@ func TestParquetRefuses(t *testing.T) {
 		"null id":         {parquetSample(t, optional{nil, []*float32{one}, nil, nil, nil}), Options{}, "id: it is null"},
 		"null in vector":  {parquetSample(t, optional{pointer(int64(1)), []*float32{one, nil}, nil, nil, nil}), Options{}, "vector: number 1 of the vector is null"},
 		"large integer":   {parquetSample(t, optional{pointer(int64(1)), []*float32{one}, pointer(uint64(1 << 63)), nil, nil}), Options{}, "large: 9223372036854775808 does not fit"},
-		"no score":        {parquetSample(t, optional{pointer(int64(1)), []*float32{one}, nil, pointer(float64(nan)), nil}), Options{}, "score: it is NaN"},
 		"bytes":           {parquetSample(t, optional{pointer(int64(1)), []*float32{one}, nil, nil, []byte{0xff}}), Options{}, "bytes: it is not valid UTF-8"},
-		"struct":          {parquetSample(t, nested{ID: 1, Vector: []float32{1}}), Options{}, "column in: it is a struct or a map"},
-		"old timestamps":  {parquetSample(t, old{ID: 1, Vector: []float32{1}}), Options{}, "column at: values of type INT96 cannot be payload"},
-		"decimal":         {parquetSample(t, decimal{ID: 1, Vector: []float32{1}}), Options{}, "column price: values of type DECIMAL(10,2) cannot be payload"},
-		"no list":         {parquetSample(t, noList{1, 1}), Options{}, "column vector is not a list of numbers"},
-		"whole numbers":   {parquetSample(t, wholeNumbers{1, []int32{1}}), Options{}, "column vector is not a list of numbers"},
-		"no id column":    {parquetSample(t, plain{1, []float32{1}}), Options{IDColumn: "key"}, "there is no column key (rows can be numbered instead); the file has id, vector"},
+		"no list":         {parquetSample(t, noList{1, 1}), Options{}, "vector: it is not a list of numbers"},
+		"no id column":    {parquetSample(t, plain{1, []float32{1}}), Options{IDColumn: "key"}, "there is no column key; the file has id, vector"},
 		"no vectors":      {parquetSample(t, plain{1, []float32{1}}), Options{VectorColumn: "embedding"}, "there is no column embedding; the file has id, vector"},
 		"another file":    {sample{"rows.parquet", Parquet, []byte("id,vector\n1,2\n"), true}, Options{}, "it is not a parquet file"},
 		"bytes follow it": {sample{"rows.parquet", Parquet, append(parquetOf(t, vectors(1, 1)), 0), true}, Options{}, "the file is cut short, or bytes follow it"},
@@ -139,7 +114,7 @@ func TestParquetRefuses(t *testing.T) {
 			assert.ErrorContains(t, err, c.err)
 		})
 	}
-	_, err := read(parquetSample(t, nested{ID: 1, Vector: []float32{1}}), Options{Payload: []string{}})
+	_, err := read(parquetSample(t, optional{pointer(int64(1)), []*float32{one}, nil, nil, []byte{0xff}}), Options{Payload: []string{}})
 	assert.NoError(t, err, "a column that cannot be read may be left out")
 }
 

@@ -1,7 +1,9 @@
 package vectorfile
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,18 +15,35 @@ import (
 )
 
 // Columns finds out which columns the payload of some rows needs in a table.
-type Columns struct{ types map[string]reflect.Type }
+type Columns struct {
+	// Extras: a row has Vectors or a ShardKey, or no Vector. Add sets it for a payload field that can have no column.
+	Extras bool
+	types  map[string]reflect.Type
+}
+
+const (
+	// maxColumns bounds the buffers of a collection whose field names are data.
+	maxColumns = 1000
+	// rowGroupBytes bounds the memory of the library, which holds a row group.
+	rowGroupBytes = 16 << 20
+)
 
 // mixed is the type of a column with values of several types, objects, or lists of them. They are stored as JSON.
 var mixed = reflect.TypeFor[json.RawMessage]()
 
 // Add takes the payload of a row into account.
-func (c *Columns) Add(payload map[string]any) {
+func (c *Columns) Add(row Row, o Options) {
 	if c.types == nil {
 		c.types = map[string]reflect.Type{}
 	}
+	_, payload, more := o.forWriting().split(row, func(name string, value any) bool {
+		// A null column is a missing field. The library reads a name from a struct tag.
+		return value != nil && name != "" && name != "-" && !strings.ContainsAny(name, ",\"`\\\n")
+	})
+	c.Extras = c.Extras || len(more.Payload) > 0
 	for name, value := range payload {
-		if value == nil {
+		if len(c.types) >= maxColumns && c.types[name] == nil {
+			c.Extras = true
 			continue
 		}
 		this := typeOf(value)
@@ -53,28 +72,28 @@ func typeOf(value any) reflect.Type {
 	}
 }
 
-// table writes a parquet file. Its rows are structs of a type that is made for the columns.
-type table struct {
-	names  []string // of the payload, in the order of the struct after id and vector
-	row    reflect.Type
-	writer *parquet.GenericWriter[any]
+// parquetWriter writes a parquet file. Its rows are structs of a type that is made for the columns.
+type parquetWriter struct {
+	names    []string // of the payload, in the order of the struct after id and vector
+	row      reflect.Type
+	types    map[string]reflect.Type
+	buffered int // about the bytes of the row group
+	writer   *parquet.GenericWriter[any]
 }
 
-func newTable(out io.Writer, columns *Columns, o Options) (t *table, err error) {
+func newParquetWriter(out io.Writer, columns *Columns, o Options) (t *parquetWriter, err error) {
 	defer recoverPanic(&err)
-	t = &table{}
-	if columns != nil {
-		t.names = slices.Sorted(maps.Keys(columns.types))
+	t, columns = &parquetWriter{types: map[string]reflect.Type{}}, cmp.Or(columns, &Columns{})
+	if maps.Copy(t.types, columns.types); columns.Extras {
+		t.types[extrasColumn] = mixed
 	}
+	t.names = slices.Sorted(maps.Keys(t.types))
 	fields := []reflect.StructField{
 		{Name: "ID", Type: reflect.TypeFor[string](), Tag: columnTag(o.IDColumn)},
 		{Name: "Vector", Type: reflect.TypeFor[[]float32](), Tag: columnTag(o.VectorColumn, "list")},
 	}
 	for i, name := range t.names {
-		if name == o.IDColumn || name == o.VectorColumn || strings.ContainsAny(name, ",\"`") {
-			return nil, fmt.Errorf("a payload field has the name %q, which no column of this file can have", name)
-		}
-		field := reflect.StructField{Name: fmt.Sprint("Column", i), Type: columns.types[name], Tag: columnTag(name, "optional")}
+		field := reflect.StructField{Name: fmt.Sprint("Column", i), Type: t.types[name], Tag: columnTag(name, "optional")}
 		switch {
 		case field.Type == mixed:
 			field.Type, field.Tag = reflect.TypeFor[*string](), columnTag(name, "optional", "json")
@@ -94,13 +113,24 @@ func columnTag(name string, options ...string) reflect.StructTag {
 	return reflect.StructTag(fmt.Sprintf(`parquet:"%s"`, strings.Join(append([]string{name}, options...), ",")))
 }
 
-func (t *table) write(row Row) (err error) {
+// fits reports whether a payload field has a column that holds its value.
+func (t *parquetWriter) fits(name string, value any) bool {
+	return value != nil && (t.types[name] == mixed || t.types[name] == typeOf(value))
+}
+
+func (t *parquetWriter) write(row Row, o Options) (err error) {
 	defer recoverPanic(&err)
+	id, payload, more := o.split(row, t.fits)
+	if more.needed(row) {
+		if payload[extrasColumn] = more; t.types[extrasColumn] == nil {
+			return errors.New("it was written during the export, and does not fit into the columns; export again, or choose jsonl")
+		}
+	}
 	v := reflect.New(t.row).Elem()
-	v.Field(0).SetString(row.ID.String())
+	v.Field(0).SetString(fmt.Sprint(id))
 	v.Field(1).Set(reflect.ValueOf(row.Vector))
 	for i, name := range t.names {
-		value, field := row.Payload[name], v.Field(i+2)
+		value, field := payload[name], v.Field(i+2)
 		if value == nil {
 			continue
 		}
@@ -109,11 +139,12 @@ func (t *table) write(row Row) (err error) {
 			field.Set(reflect.MakeSlice(field.Type(), len(list), len(list)))
 			for at, one := range list {
 				field.Index(at).Set(reflect.ValueOf(one))
+				t.count(one)
 			}
 			continue
 		}
 		if field.Type() == reflect.TypeFor[*string]() {
-			if _, isText := value.(string); !isText || t.isJSON(i) {
+			if _, isText := value.(string); !isText || t.types[name] == mixed {
 				text, err := json.Marshal(exact(value))
 				if err != nil {
 					return fmt.Errorf("%s: %w", name, err)
@@ -123,16 +154,21 @@ func (t *table) write(row Row) (err error) {
 		}
 		field.Set(reflect.New(field.Type().Elem()))
 		field.Elem().Set(reflect.ValueOf(value))
+		t.count(value)
 	}
 	_, err = t.writer.Write([]any{v.Interface()})
+	if t.buffered += 4*len(row.Vector) + len(t.names) + 36; err == nil && t.buffered >= rowGroupBytes {
+		t.buffered, err = 0, t.writer.Flush()
+	}
 	return err
 }
 
-func (t *table) isJSON(i int) bool {
-	return strings.Contains(t.row.Field(i+2).Tag.Get("parquet"), ",json")
+func (t *parquetWriter) count(value any) {
+	text, _ := value.(string)
+	t.buffered += 8 + len(text)
 }
 
-func (t *table) close() (err error) {
+func (t *parquetWriter) close() (err error) {
 	defer recoverPanic(&err)
 	return t.writer.Close()
 }

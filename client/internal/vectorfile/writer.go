@@ -2,6 +2,7 @@ package vectorfile
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -23,7 +24,7 @@ type Writer struct {
 	options   Options
 	dimension int
 	at        Position
-	table     *table // of parquet
+	table     *parquetWriter
 }
 
 // Position is how far a Writer has come.
@@ -36,7 +37,7 @@ type Position struct {
 // returned it continues there, which parquet does not support. Options has the names of the columns, and FirstID for
 // formats without ids. columns is for parquet only.
 func Create(path string, format Format, dimension int, columns *Columns, o Options, from Position) (*Writer, error) {
-	w := &Writer{format: format, options: o.withDefaults(), dimension: dimension, at: from}
+	w := &Writer{format: format, options: o.forWriting(), dimension: dimension, at: from}
 	if format == Parquet && from != (Position{}) {
 		return nil, errors.New("a parquet file cannot be continued")
 	}
@@ -51,7 +52,7 @@ func Create(path string, format Format, dimension int, columns *Columns, o Optio
 	w.out = bufio.NewWriterSize(w.file, 1<<20)
 	if err == nil && from == (Position{}) {
 		if format == Parquet {
-			w.table, err = newTable(w.out, columns, w.options)
+			w.table, err = newParquetWriter(w.out, columns, w.options)
 		} else {
 			err = w.write(w.header())
 		}
@@ -60,6 +61,53 @@ func Create(path string, format Format, dimension int, columns *Columns, o Optio
 		return nil, errors.Join(fmt.Errorf("writing %s: %w", path, err), w.file.Close())
 	}
 	return w, nil
+}
+
+// NewWriter writes JSON lines or parquet to a stream, which it does not close.
+func NewWriter(out io.Writer, format Format, dimension int, columns *Columns, o Options) (w *Writer, err error) {
+	w = &Writer{out: bufio.NewWriterSize(out, 1<<20), format: format, options: o.forWriting(), dimension: dimension}
+	if w.header() != nil {
+		return nil, fmt.Errorf("%s cannot be written to a stream, because its header has the number of rows; name a file", format)
+	}
+	if format == Parquet {
+		w.table, err = newParquetWriter(w.out, columns, w.options)
+	}
+	return w, err
+}
+
+func (o Options) forWriting() Options {
+	o.IDColumn, o.VectorColumn = cmp.Or(o.IDColumn, "id"), cmp.Or(o.VectorColumn, "vector")
+	return o
+}
+
+// split returns the id of a row, the payload fields that have columns, and all else but its Vector.
+func (o Options) split(row Row, fits func(name string, value any) bool) (id any, columns map[string]any, more extras) {
+	id, columns = idOf(row.ID), make(map[string]any, len(row.Payload)+2)
+	more = extras{Vectors: maps.Clone(row.Vectors), ShardKey: row.ShardKey, Payload: map[string]any{}}
+	for name, v := range more.Vectors {
+		if sparse, is := v.(vector.Sparse); is && sparse.Values == nil {
+			more.Vectors[name] = vector.Sparse{Indices: []uint32{}, Values: []float32{}} // instead of null
+		}
+	}
+	for name, value := range row.Payload {
+		if text, _ := value.(string); name == o.IDColumn && o.NameIDs {
+			if derived, named, _ := textID(text, true); named && derived == row.ID {
+				id = text
+				continue
+			}
+		}
+		if name != o.IDColumn && name != o.VectorColumn && name != extrasColumn && fits(name, value) {
+			columns[name] = value
+		} else {
+			more.Payload[name] = exact(value)
+		}
+	}
+	return id, columns, more
+}
+
+// needed is also true for a row without any vector, which a reader would otherwise take for a mistake.
+func (e extras) needed(row Row) bool {
+	return len(e.Vectors)+len(e.Payload) > 0 || e.ShardKey != nil || row.Vector == nil
 }
 
 func (w *Writer) write(b []byte) error {
@@ -90,7 +138,7 @@ func (w *Writer) header() []byte {
 // Write appends a row. A row that the format cannot hold is an error: fbin and npy have neither payload nor ids, so their
 // rows must be numbered from FirstID.
 func (w *Writer) Write(row Row) error {
-	if len(row.Vector) != w.dimension {
+	if len(row.Vector) != w.dimension && (row.Vector != nil || w.header() != nil) {
 		return fmt.Errorf("row %d (id %s): %d dimensions instead of %d", w.at.Rows, row.ID, len(row.Vector), w.dimension)
 	}
 	var err error
@@ -98,7 +146,7 @@ func (w *Writer) Write(row Row) error {
 	case JSONLines:
 		err = w.writeLine(row)
 	case Parquet:
-		err = w.table.write(row)
+		err = w.table.write(row, w.options)
 	default:
 		err = w.writeNumbers(row)
 	}
@@ -112,7 +160,7 @@ func (w *Writer) Write(row Row) error {
 func (w *Writer) writeNumbers(row Row) error {
 	switch {
 	case !w.options.Number && row.ID != vector.Num(w.options.FirstID+uint64(w.at.Rows)): //nolint:gosec // it is not negative
-		return fmt.Errorf("%s has no ids, and this is not the number of the row", w.format)
+		return fmt.Errorf("%s has no ids, and this is not the number of the row; --no-ids drops them", w.format)
 	case len(row.Payload) > 0:
 		return fmt.Errorf("%s has no payload", w.format)
 	case w.at.Rows == math.MaxInt32 && w.format == FBin:
@@ -126,15 +174,15 @@ func (w *Writer) writeNumbers(row Row) error {
 }
 
 func (w *Writer) writeLine(row Row) error {
-	line := make(map[string]any, len(row.Payload)+2)
-	for name, value := range row.Payload {
+	id, line, more := w.options.split(row, func(string, any) bool { return true })
+	for name, value := range line {
 		line[name] = exact(value)
 	}
-	for name, value := range map[string]any{w.options.IDColumn: idOf(row.ID), w.options.VectorColumn: row.Vector} {
-		if _, taken := line[name]; taken {
-			return fmt.Errorf("the payload has a field %s too; choose another name for the column", name)
-		}
-		line[name] = value
+	if line[w.options.IDColumn] = id; row.Vector != nil {
+		line[w.options.VectorColumn] = row.Vector
+	}
+	if more.needed(row) {
+		line[extrasColumn] = more
 	}
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
@@ -184,9 +232,11 @@ func (w *Writer) Close() error {
 	if w.table != nil {
 		err = w.table.close()
 	}
-	err = errors.Join(err, w.out.Flush())
+	if err = errors.Join(err, w.out.Flush()); w.file == nil {
+		return err
+	}
 	if header := w.header(); len(header) > 0 && err == nil {
 		_, err = w.file.WriteAt(header, 0)
 	}
-	return errors.Join(err, w.file.Close())
+	return errors.Join(err, w.file.Sync(), w.file.Close())
 }

@@ -41,7 +41,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	var columns Columns
 	for i := range rows {
 		rows[i].identified = true
-		columns.Add(rows[i].Payload)
+		columns.Add(rows[i], Options{})
 	}
 	for _, format := range []Format{JSONLines, Parquet} {
 		path := filepath.Join(t.TempDir(), "rows."+string(format))
@@ -93,7 +93,6 @@ func TestWhatCannotBeWritten(t *testing.T) {
 		row    Row
 	}{
 		"2 dimensions instead of 1":               {JSONLines, Row{Vector: []float32{1, 2}}},
-		"the payload has a field vector too":      {JSONLines, Row{Vector: []float32{1}, Payload: map[string]any{"vector": 1}}},
 		"fbin has no ids, and this is not the nu": {FBin, Row{ID: vector.Num(7), Vector: []float32{1}}},
 		"npy has no payload":                      {NPY, Row{Vector: []float32{1}, Payload: map[string]any{"a": 1}}},
 	} {
@@ -102,11 +101,7 @@ func TestWhatCannotBeWritten(t *testing.T) {
 		assert.ErrorContains(t, w.Write(test.row), want)
 		require.NoError(t, w.Close())
 	}
-	var columns Columns
-	columns.Add(map[string]any{"id": "x"})
-	_, err := Create(filepath.Join(t.TempDir(), "rows"), Parquet, 1, &columns, Options{}, Position{})
-	require.ErrorContains(t, err, `a payload field has the name "id"`)
-	_, err = Create(filepath.Join(t.TempDir(), "rows"), Parquet, 1, nil, Options{}, Position{Rows: 1})
+	_, err := Create(filepath.Join(t.TempDir(), "rows"), Parquet, 1, nil, Options{}, Position{Rows: 1})
 	require.ErrorContains(t, err, "cannot be continued")
 	_, err = Create(filepath.Join(t.TempDir(), "no", "rows"), FBin, 1, nil, Options{}, Position{})
 	require.ErrorIs(t, err, os.ErrNotExist)

@@ -1,0 +1,182 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// destination is the collection that load or copy writes to. The server applies their batches later, so it reports neither a
+// vector that the collection lacks nor a number that it cannot hold.
+type destination struct {
+	update, overwrite bool
+
+	s    *settings
+	db   *vector.DB
+	name string
+	c    *vector.Collection[document] // nil until it exists
+	info vector.Info
+}
+
+func (d *destination) define(f *commandline.Set) {
+	f.BoolVar(&d.update, "update", false, "keep the other vectors and payload fields of a stored point, instead of replacing the point")
+	f.BoolVar(&d.overwrite, "overwrite", false, "replace stored points even if that erases vectors, or the numbered rows of another file")
+}
+
+// find opens the collection if it exists.
+func (d *destination) find(ctx context.Context, s *settings, db *vector.DB, name string) error {
+	d.s, d.db, d.name = s, db, name
+	if there, err := db.HasCollection(ctx, name); err != nil || !there {
+		return err
+	}
+	return d.open(ctx)
+}
+
+func (d *destination) open(ctx context.Context) (err error) {
+	if d.c, err = vector.Open[document](ctx, d.db, d.name, vector.MustExist()); err == nil {
+		d.info, err = d.c.Info(ctx)
+	}
+	return err
+}
+
+func (d *destination) create(ctx context.Context, as definition) error {
+	if err := as.create(ctx, d.db, d.name); err != nil {
+		return err
+	}
+	return d.open(ctx)
+}
+
+// checkModels refuses the vectors of a collection that names another model.
+func (d *destination) checkModels(of definition) error {
+	other := vector.Info{Raw: &qdrant.CollectionInfo{Config: &qdrant.CollectionConfig{Metadata: of.Collection.request.GetMetadata()}}}
+	for name := range of.dense() {
+		ours, _ := d.info.Model(name) // what cannot be read cannot be compared
+		if theirs, _ := other.Model(name); ours != nil && theirs != nil && ours.Name != theirs.Name {
+			return fmt.Errorf("collection %s has vectors of the model %s, and these are of %s: compute them again with --embed", d.name, ours.Name, theirs.Name)
+		}
+	}
+	return nil
+}
+
+func (d *destination) shardKeys(ctx context.Context) ([]any, error) {
+	if !hasShardKeys(d.info.Raw) {
+		return nil, nil
+	}
+	return d.c.ShardKeys(ctx)
+}
+
+func (d *destination) load(ctx context.Context, all documents, o vector.LoadOptions) (vector.LoadStats, error) {
+	dense, sparse, keyed := vectorconfig.Dense(d.info.Raw), vectorconfig.Sparse(d.info.Raw), hasShardKeys(d.info.Raw)
+	keys, _ := d.shardKeys(ctx) // a token may write without seeing them; the server refuses a key that is missing
+	row := 0
+	prepare := func(one document) error {
+		if row == o.Skip {
+			d.noteChanges(one)
+		}
+		if err := checkVectors(one, dense, sparse); err != nil {
+			return &vectorfile.RowError{Row: int64(row), ID: one.ID.String(), Err: err}
+		}
+		if !keyed || slices.Contains(keys, one.shardKey) {
+			return nil
+		}
+		keys = append(keys, one.shardKey)
+		return d.createShardKey(ctx, one.shardKey)
+	}
+	checked := func(yield func(document, error) bool) {
+		for one, err := range all {
+			if err == nil {
+				err = prepare(one)
+			}
+			if row++; !yield(one, err) {
+				return
+			}
+		}
+	}
+	if o.Merge = d.update; keyed {
+		return d.c.LoadByShardKey(ctx, checked, func(one document) any { return one.shardKey }, o)
+	}
+	return d.c.Load(ctx, checked, o)
+}
+
+func (d *destination) createShardKey(ctx context.Context, key any) error {
+	if key == nil {
+		return errors.New("the collection has shard keys, and this point has none: name one with vector load --shard-key")
+	}
+	switch err := d.c.CreateShardKey(ctx, key); {
+	case err == nil:
+		d.s.note("created the shard key %v", key)
+	case !errors.Is(err, vector.ErrExists) && !errors.Is(err, vector.ErrUnauthorized):
+		return err
+	}
+	return nil
+}
+
+// noteChanges says what the collection does not keep of a document.
+func (d *destination) noteChanges(one document) {
+	if one.shardKey != nil && !hasShardKeys(d.info.Raw) {
+		d.s.note("collection %s has no custom sharding, so the shard keys are dropped", d.name)
+	}
+	for name, params := range vectorconfig.Dense(d.info.Raw) {
+		if v, is := one.Vectors[name].([]float32); is && normalizes(params) && math.Abs(length(v)-1) > 0.001 {
+			d.s.noteOnce("the distance cosine normalizes the vectors, so reads return other numbers than were loaded")
+		}
+	}
+}
+
+func normalizes(params *qdrant.VectorParams) bool {
+	return params.GetDistance() == qdrant.Distance_Cosine && params.GetDatatype() != qdrant.Datatype_Uint8
+}
+
+func length(v []float32) (sum float64) {
+	for _, x := range v {
+		sum += float64(x) * float64(x)
+	}
+	return math.Sqrt(sum)
+}
+
+func checkVectors(one document, dense map[string]*qdrant.VectorParams, sparse map[string]*qdrant.SparseVectorParams) (err error) {
+	for name, v := range one.Vectors {
+		params, kind, fits := dense[name], "sparse vector", sparse[name] != nil
+		switch v := v.(type) {
+		case []float32:
+			kind, fits, err = "dense vector", params != nil && params.GetMultivectorConfig() == nil, checkNumbers(params, v)
+		case [][]float32:
+			kind, fits, err = "multi-vector", params.GetMultivectorConfig() != nil, checkNumbers(params, v...)
+		}
+		if !fits {
+			return fmt.Errorf("the collection has no %s %q: create it with all its vectors first", kind, name)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNumbers refuses what the server would clamp, truncate or store as infinity.
+func checkNumbers(params *qdrant.VectorParams, vectors ...[]float32) error {
+	var wrong func(float32) bool
+	switch datatype := params.GetDatatype(); {
+	case datatype == qdrant.Datatype_Uint8:
+		wrong = func(x float32) bool { return x < 0 || x > math.MaxUint8 || x != float32(int(x)) }
+	case datatype == qdrant.Datatype_Float16 && !normalizes(params):
+		wrong = func(x float32) bool { return max(x, -x) > 65504 }
+	default:
+		return nil
+	}
+	for _, v := range vectors {
+		if at := slices.IndexFunc(v, wrong); at >= 0 {
+			return fmt.Errorf("number %d of the vector is %v, which the datatype %s cannot hold: scale the vectors, or use a collection of float32", at, v[at], strings.ToLower(params.GetDatatype().String()))
+		}
+	}
+	return nil
+}

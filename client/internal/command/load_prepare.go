@@ -1,0 +1,100 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// prepare creates the collection, or checks that the rows fit into it and destroy nothing. It returns how many of the rows that
+// an earlier load acknowledged can be skipped.
+func (l *load) prepare(ctx context.Context, s *settings, rows *source, exported *settingsFile, skip int) (_ int, err error) {
+	t, to := &l.target, &l.to
+	if t.mustExist && to.c == nil {
+		if err := to.open(ctx); err != nil {
+			return 0, err
+		}
+	}
+	if exported != nil && !s.flags.Changed("vector-name") && (to.c == nil || vectorconfig.Dense(to.info.Raw)[exported.VectorName] != nil) {
+		t.vectorName = exported.VectorName
+	}
+	rows.vectorName = t.vectorName
+	example := *cmp.Or(rows.Example, &vectorfile.Row{})
+	if l.embedding.field != "" {
+		if err := l.embedding.connect(ctx, s, to.info, t.vectorName); err != nil {
+			return 0, err
+		}
+		example.Vector = l.embedding.model.Fingerprint
+	} else if exported != nil {
+		if err := to.checkModels(exported.definition); err != nil {
+			return 0, err
+		}
+	}
+	if to.c != nil {
+		skip, err = l.checkExisting(ctx, s, rows, example, skip)
+	} else {
+		if skip > 0 {
+			s.note("collection %s was not there any more: beginning at the first row", t.collection)
+		}
+		skip, err = 0, l.create(ctx, s, definitionFor(rows.document(example)), exported, len(example.Vector))
+	}
+	if err == nil {
+		err = t.index(ctx, to.db, to.info.Raw)
+	}
+	if err == nil {
+		err = l.embedding.save(ctx, to, t.vectorName)
+	}
+	return skip, err
+}
+
+// create prefers the flags to the settings of an export, and those to what the first row shows.
+func (l *load) create(ctx context.Context, s *settings, d definition, exported *settingsFile, dimension int) error {
+	if exported != nil {
+		d = exported.definition
+		if d.rename(exported.VectorName, l.target.vectorName); l.embedding.field != "" {
+			d.resize(l.target.vectorName, dimension)
+		}
+		if err := l.target.fits(d.dense(), dimension, false); err != nil {
+			return fmt.Errorf("the collection in %s does not fit: %w; --settings none loads without it", exported.path, err)
+		}
+		s.note("creating collection %s with the settings in %s", l.target.collection, exported.path)
+	}
+	l.target.override(d, s.flags)
+	return l.to.create(ctx, d)
+}
+
+func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, example vectorfile.Row, skip int) (int, error) {
+	t, to := &l.target, &l.to
+	if err := t.fits(vectorconfig.Dense(to.info.Raw), len(example.Vector), s.flags.Changed("distance")); err != nil {
+		return 0, fmt.Errorf("loading into collection %s: %w", t.collection, err)
+	}
+	if given := s.flags.Given(creating...); len(given) > 0 {
+		s.note("collection %s is there already: --%s only counts when it is created", t.collection, strings.Join(given, ", --"))
+	}
+	if skip > 0 {
+		if lost, err := lostRows(ctx, to, rows, skip); err != nil {
+			return 0, err
+		} else if lost != "" {
+			s.note("collection %s %s: beginning at the first row", t.collection, lost)
+			skip = 0
+		}
+	}
+	first := uint64(0)
+	if rows.Numbered {
+		first = l.file.FirstID + uint64(skip)
+	}
+	stored, err := to.c.Page(ctx, vector.Filter{}, vector.From(vector.Num(first)), vector.PageSize(1), vector.WithoutPayload(), vector.WithoutVectors())
+	if err != nil || len(stored.Documents) == 0 {
+		return skip, err
+	}
+	return skip, to.protect(ctx, rows.from(skip), guard{
+		// Rows of an export and points may lack even the only vector.
+		erases:   len(vectorNames(to.info.Raw)) > 1 || example.Vectors != nil || rows.Format == vectorfile.Points,
+		numbered: rows.Numbered, embedded: t.vectorName, textField: l.embedding.field,
+	})
+}

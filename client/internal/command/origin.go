@@ -1,0 +1,98 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// origin is the collection that export or copy reads.
+type origin struct {
+	s      *settings
+	c      *vector.Collection[document]
+	info   vector.Info
+	filter vector.Filter
+	definition
+}
+
+func openOrigin(ctx context.Context, s *settings, db *vector.DB, name string, filter vector.Filter) (o *origin, err error) {
+	o = &origin{s: s, filter: filter}
+	if o.c, o.info, err = openToRead(ctx, db, name); err == nil {
+		o.definition, err = readDefinition(ctx, db, name, o.info.Raw)
+	}
+	return o, err
+}
+
+// reporter shows the progress. The total is an estimate if the collection allows no more.
+func (o *origin) reporter(ctx context.Context, name string, done int) (*reporter, error) {
+	var options []vector.Option
+	if strictmode.RefusesExact(o.info.Raw) {
+		options = append(options, vector.Approximate())
+	}
+	total, err := o.c.Count(ctx, o.filter, options...)
+	if err != nil {
+		return nil, err
+	}
+	return newReporter(o.s.process.Err, o.s.process.Terminal, name, done, func() int64 { return int64(total) }), nil
+}
+
+// cursor is where a page begins: the index of a shard key, and an id or "" for the first.
+type cursor struct {
+	Key  int    `json:"shard_key_index,omitempty"`
+	Next string `json:"next"`
+}
+
+// pages moves the cursor behind each page before it yields it. It reads one shard key after the other, because a scroll through
+// all returns only one of the points that have the same id.
+func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option) iter.Seq2[[]document, error] {
+	return func(yield func([]document, error) bool) {
+		for keys := o.keys(); at.Key < len(keys); {
+			var page vector.Page[document]
+			from, err := vector.ParseID(cmp.Or(at.Next, "0"))
+			if err == nil {
+				page, err = ofShardKey(o.c, keys[at.Key]).Page(ctx, o.filter, append(slices.Clip(options), vector.From(from))...)
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for i, one := range page.Documents {
+				page.Documents[i].shardKey = keys[at.Key]
+				o.noteRounding(one.Payload)
+			}
+			if page.Next == nil {
+				*at = cursor{Key: at.Key + 1}
+			} else {
+				at.Next = page.Next.String()
+			}
+			if !yield(page.Documents, nil) {
+				return
+			}
+		}
+	}
+}
+
+func (o *origin) noteRounding(payload map[string]any) {
+	for name, value := range payload {
+		if mayBeRounded(value) {
+			o.s.noteOnce("field %s has numbers above 2^63-1: the server rounds such integers over gRPC, so store them as text", name)
+		}
+	}
+}
+
+func mayBeRounded(value any) bool {
+	switch x := value.(type) {
+	case float64:
+		return x >= 1<<63 && x <= 1<<64
+	case []any:
+		return slices.ContainsFunc(x, mayBeRounded)
+	case map[string]any:
+		return slices.ContainsFunc(slices.Collect(maps.Values(x)), mayBeRounded)
+	}
+	return false
+}

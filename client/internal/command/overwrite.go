@@ -1,0 +1,99 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"reflect"
+	"slices"
+
+	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// guard says which stored points a write must not replace unasked.
+type guard struct {
+	// erases: the documents may lack vectors of the collection.
+	erases bool
+	// numbered: the ids are row numbers, so a stored point with other content is from another file.
+	numbered bool
+	// embedded is the vector that a document with a text will get, from the payload field textField.
+	embedded, textField string
+}
+
+// protect compares all documents with the stored points, before any is written.
+func (d *destination) protect(ctx context.Context, all documents, g guard) error {
+	if g.erases = g.erases && !d.update; d.overwrite || !g.erases && !g.numbered {
+		return nil
+	}
+	d.s.note("comparing with the points that collection %s has; --overwrite skips that", d.name)
+	keys, _ := d.shardKeys(ctx) // nil if a token may not see them
+	size := strictmode.Within(128, (strictmode.Of(d.info.Raw).GetReadRateLimit()+9)/10)
+	for chunk, err := range chunks(all, size) {
+		if err != nil {
+			return err
+		}
+		byKey := map[any]map[vector.ID]document{}
+		for _, one := range chunk {
+			if !hasShardKeys(d.info.Raw) {
+				one.shardKey = nil
+			} else if keys != nil && !slices.Contains(keys, one.shardKey) {
+				continue
+			}
+			if byKey[one.shardKey] == nil {
+				byKey[one.shardKey] = map[vector.ID]document{}
+			}
+			byKey[one.shardKey][one.ID] = one
+		}
+		for key, byID := range byKey {
+			stored, err := ofShardKey(d.c, key).Get(ctx, slices.Collect(maps.Keys(byID))...)
+			for _, old := range stored {
+				err = cmp.Or(err, g.check(old, byID[old.ID], vectorconfig.Dense(d.info.Raw)))
+			}
+			if err != nil {
+				return fmt.Errorf("nothing is written to collection %s: %w", d.name, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (g guard) check(old, next document, params map[string]*qdrant.VectorParams) error {
+	for name, stored := range old.Vectors {
+		v, has := next.Vectors[name]
+		same := !g.numbered || !has || sameVector(stored, v, params[name])
+		if next.text != "" && name == g.embedded {
+			has, same = true, !g.numbered || fmt.Sprint(old.Payload[g.textField]) == fmt.Sprint(next.Payload[g.textField]) && old.Payload[g.textField] != nil
+		}
+		switch {
+		case !has && g.erases:
+			return fmt.Errorf("point %s has the vector %q, which would be erased: --update keeps it, and --overwrite erases it", old.ID, name)
+		case !same:
+			return fmt.Errorf("point %s differs from the row with that number, so it is from another file: load all files in one command, "+
+				"or number this one from a free ID with --first-id; --overwrite replaces the points", old.ID)
+		}
+	}
+	return nil
+}
+
+// sameVector allows for what the server does to a dense vector.
+func sameVector(stored, written any, params *qdrant.VectorParams) bool {
+	a, _ := stored.([]float32)
+	b, isDense := written.([]float32)
+	if !isDense || len(a) != len(b) {
+		return reflect.DeepEqual(stored, written)
+	}
+	scale, tolerance := 1.0, 0.0
+	if normalizes(params) && length(b) > 0 {
+		scale, tolerance = length(a)/length(b), 1e-6
+	}
+	if params.GetDatatype() == qdrant.Datatype_Float16 {
+		tolerance = 1e-3 * length(a)
+	}
+	return slices.EqualFunc(a, b, func(x, y float32) bool { return math.Abs(float64(x)-scale*float64(y)) <= tolerance })
+}

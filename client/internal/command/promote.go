@@ -1,0 +1,134 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// previousSuffix ends the alias of the collection that a promotion replaced.
+const previousSuffix = "_previous"
+
+// switched is the result of promote and rollback in JSON.
+type switched struct {
+	Alias string `json:"alias"`
+	// Collection is where the alias points now, and Before where it did.
+	Collection   string   `json:"collection"`
+	Before       string   `json:"before"`
+	Verification *verdict `json:"verification,omitempty"`
+}
+
+func (r switched) String() string {
+	text := cmp.Or(r.Verification, &verdict{}).String()
+	switch {
+	case r.Collection == "":
+		return text
+	case r.Before == r.Collection:
+		return text + fmt.Sprintf("alias %s still points to %s\n", r.Alias, r.Collection)
+	case r.Before == "":
+		return text + fmt.Sprintf("alias %s points to %s\n", r.Alias, r.Collection)
+	}
+	return text + fmt.Sprintf("alias %s points to %s instead of %s\n", r.Alias, r.Collection, r.Before)
+}
+
+// promoteOptions holds the flags of promote and rollback.
+type promoteOptions struct {
+	verifyOptions
+	alias string
+}
+
+func (o *promoteOptions) defineAlias(f *commandline.Set) {
+	f.StringVar(&o.alias, "alias", "", "the alias that applications search")
+	f.Require("alias")
+}
+
+func promoteCommand(p Process) *cobra.Command {
+	o := &promoteOptions{}
+	define := func(f *commandline.Set) { o.define(f); o.defineAlias(f) }
+	cmd := command(p, "promote COLLECTION --alias NAME", "Verify a collection, and switch an alias to it", commandline.Arguments(1, 1), define, o.promote)
+	cmd.Long = "Run the checks of vector verify, and switch the alias to the collection if all pass. Otherwise the exit code is 1.\n" +
+		"The former collection stays, with the alias NAME" + previousSuffix + ". Running the command again changes nothing."
+	return cmd
+}
+
+func rollbackCommand(p Process) *cobra.Command {
+	o := &promoteOptions{}
+	define := func(f *commandline.Set) { o.defineAlias(f); f.StringVar(&o.output, "output", "text", "text or json") }
+	cmd := command(p, "rollback --alias NAME", "Switch an alias back to the collection before the last promotion", commandline.Arguments(0, 0), define, o.rollback)
+	cmd.Long = "Switch the alias to the collection of NAME" + previousSuffix + ", which lacks the writes since the promotion.\n" +
+		"Running the command again changes nothing."
+	return cmd
+}
+
+func (o *promoteOptions) promote(ctx context.Context, s *settings, args []string) (err error) {
+	if err := o.check(); err != nil {
+		return err
+	}
+	db, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	collections, err := db.Collections(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(collections, args[0]) {
+		return fmt.Errorf("there is no collection %s; vector inspect lists them", args[0])
+	}
+	for _, alias := range []string{o.alias, o.alias + previousSuffix} {
+		if slices.Contains(collections, alias) {
+			return fmt.Errorf("%s is a collection, so it cannot be an alias: choose another --alias", alias)
+		}
+	}
+	v, err := o.verify(ctx, s, db, args[0])
+	if err != nil {
+		return err
+	}
+	aliases, err := db.Aliases(ctx)
+	if err != nil {
+		return err
+	}
+	result := switched{o.alias, aliases[o.alias], aliases[o.alias], &v}
+	if v.Passed && result.Before != args[0] {
+		// The server applies the changes in order, and the way back has to exist first.
+		changes := []vector.AliasChange{vector.SetAlias(o.alias+previousSuffix, result.Before), vector.SetAlias(o.alias, args[0])}
+		if result.Collection = args[0]; result.Before == "" {
+			changes = changes[1:]
+		}
+		if err := db.ChangeAliases(ctx, changes...); err != nil {
+			return err
+		}
+	}
+	return errors.Join(writeResult(s, o.output, result), v.err())
+}
+
+func (o *promoteOptions) rollback(ctx context.Context, s *settings, _ []string) (err error) {
+	if err := checkOutput(o.output); err != nil {
+		return err
+	}
+	db, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	aliases, err := db.Aliases(ctx)
+	if err != nil {
+		return err
+	}
+	result := switched{Alias: o.alias, Collection: aliases[o.alias+previousSuffix], Before: aliases[o.alias]}
+	if result.Collection == "" {
+		return fmt.Errorf("there is no alias %s%s: no promotion has replaced a collection, or that was deleted; choose one with vector promote", o.alias, previousSuffix)
+	}
+	if err := db.Alias(ctx, o.alias, result.Collection); err != nil {
+		return err
+	}
+	return writeResult(s, o.output, result)
+}

@@ -1,0 +1,186 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/qdrant/go-client/qdrant"
+	"github.com/spf13/cobra"
+
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/client/vector/tune"
+)
+
+// verifyOptions holds the flags of verify and promote.
+type verifyOptions struct {
+	points, minPoints uint64
+	recall, hitRate   float64
+	searches          tune.Options
+	queries, output   string
+	wait              time.Duration
+	embedding         embedding
+}
+
+// verdict is the result in JSON.
+type verdict struct {
+	Collection string    `json:"collection"`
+	Passed     bool      `json:"passed"`
+	Checks     []finding `json:"checks"`
+}
+
+type finding struct {
+	Check  string  `json:"check"`
+	Passed bool    `json:"passed"`
+	Value  float64 `json:"value"`
+	Detail string  `json:"detail"`
+}
+
+func verifyCommand(p Process) *cobra.Command {
+	o := &verifyOptions{}
+	cmd := command(p, "verify COLLECTION", "Check the count, index, recall and expected hits of a collection", commandline.Arguments(1, 1), o.define, o.run)
+	cmd.Long = "Wait for the index of a collection, and check its count, index, recall and expected hits. The exit code is 1 if a check fails.\n\n" +
+		"Each line of --queries has a text, a vector or the ID of a point (like), and the IDs that must be among the hits:\n\n" +
+		`  {"text": "my disk is too small", "expect": [17, "grow.md"]}`
+	return cmd
+}
+
+func (o *verifyOptions) define(f *commandline.Set) {
+	f.Uint64Var(&o.points, "points", 0, "exact number of points")
+	f.Uint64Var(&o.minPoints, "min-points", 1, "least number of points")
+	f.Float64Var(&o.recall, "recall", 0.95, "least recall with the collection's search parameters; 0 skips the check and its exact searches")
+	f.IntVar(&o.searches.Sample, "sample", 200, "number of random points that measure the recall")
+	f.IntVar(&o.searches.Limit, "limit", 10, "number of hits of a search")
+	f.StringVar(&o.searches.Vector, "vector-name", "", "name of the vector in the collection; by default the unnamed or the only vector")
+	f.StringVar(&o.queries, "queries", "", "JSON lines with queries and their expected hits")
+	f.Float64Var(&o.hitRate, "hit-rate", 1, "least share of --queries that find all their expected hits")
+	f.DurationVar(&o.wait, "wait", time.Hour, "how long to wait for the index")
+	f.StringVar(&o.output, "output", "text", "text or json")
+	o.embedding.define(f)
+}
+
+func (o *verifyOptions) check() error {
+	if !(min(o.recall, o.hitRate) >= 0 && max(o.recall, o.hitRate) <= 1) || o.searches.Sample < 1 || o.searches.Limit < 1 {
+		return commandline.Usage("--recall and --hit-rate must be between 0 and 1, and --sample and --limit positive")
+	}
+	return checkOutput(o.output)
+}
+
+func (o *verifyOptions) run(ctx context.Context, s *settings, args []string) (err error) {
+	if err := o.check(); err != nil {
+		return err
+	}
+	db, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	v, err := o.verify(ctx, s, db, args[0])
+	if err != nil {
+		return err
+	}
+	return errors.Join(writeResult(s, o.output, v), v.err())
+}
+
+func (o *verifyOptions) verify(ctx context.Context, s *settings, db *vector.DB, name string) (v verdict, err error) {
+	expectations, err := readExpectations(o.queries)
+	if err != nil {
+		return v, err
+	}
+	c, info, err := openToRead(ctx, db, name)
+	if err != nil {
+		return v, err
+	}
+	if o.searches.Vector, err = chooseVector(name, info.Raw, o.searches.Vector); err != nil && (o.recall > 0 || o.queries != "") {
+		return v, err
+	}
+	if info, err = o.awaitIndex(ctx, s, c); err != nil {
+		return v, err
+	}
+	points, err := o.checkCount(ctx, s, c, info)
+	v = verdict{Collection: name, Checks: []finding{points, checkIndex(info.Raw)}}
+	add := func(f finding, failure error) { v.Checks, err = append(v.Checks, f), failure }
+	if err == nil && o.recall > 0 && points.Value > 1 && len(vectorconfig.Dense(info.Raw)) > 0 {
+		add(o.checkRecall(ctx, s, db, name))
+	}
+	if err == nil && o.queries != "" {
+		add(o.checkHits(ctx, s, c, info, expectations))
+	}
+	v.Passed = v.err() == nil
+	return v, err
+}
+
+// awaitIndex returns the state in which the wait ended, for checkIndex to judge.
+func (o *verifyOptions) awaitIndex(ctx context.Context, s *settings, c *vector.Collection[document]) (vector.Info, error) {
+	s.note("waiting until the index of collection %s is built", c.Name())
+	waiting, cancel := context.WithTimeout(ctx, o.wait)
+	defer cancel()
+	if info, err := c.AwaitIndexed(waiting); err == nil {
+		return info, nil
+	}
+	return c.Info(ctx)
+}
+
+func (o *verifyOptions) checkCount(ctx context.Context, s *settings, c *vector.Collection[document], info vector.Info) (_ finding, err error) {
+	points, about := info.Points, "about "
+	if !strictmode.RefusesExact(info.Raw) {
+		points, err = c.Count(ctx, vector.Filter{})
+		about = ""
+	}
+	passed, wanted := points >= o.minPoints, "at least "+count(int64(o.minPoints))
+	if s.flags.Changed("points") {
+		passed, wanted = points == o.points, count(int64(o.points))
+	}
+	return finding{"count", passed, float64(points), fmt.Sprintf("%s%s points, expected %s", about, count(int64(points)), wanted)}, err
+}
+
+func checkIndex(info *qdrant.CollectionInfo) finding {
+	f := finding{Check: "index", Value: float64(info.GetIndexedVectorsCount())}
+	// With m 0, a collection for several tenants has a graph for each of them.
+	switch off := indexingOff(info); {
+	case off != "" && (off != "m is 0" || info.GetConfig().GetHnswConfig().GetPayloadM() == 0):
+		f.Detail = "indexing is switched off: " + off
+	case info.GetStatus() != qdrant.CollectionStatus_Green:
+		f.Detail = fmt.Sprintf("the status is %s; see vector inspect, or raise --wait", strings.ToLower(info.GetStatus().String()))
+	case f.Value == 0:
+		f.Passed, f.Detail = true, noGraph(info)
+	default:
+		f.Passed, f.Detail = true, fmt.Sprintf("green, %s vectors indexed", count(int64(f.Value)))
+	}
+	return f
+}
+
+func (o *verifyOptions) checkRecall(ctx context.Context, s *settings, db *vector.DB, name string) (finding, error) {
+	o.searches.OnExact = s.exactProgress()
+	tuner, err := tune.New(ctx, db, name, o.searches)
+	if err != nil {
+		return finding{}, fmt.Errorf("%w; --recall 0 skips this check", err)
+	}
+	m, err := tuner.Measure(ctx)
+	f := finding{"recall", m.Recall >= o.recall, m.Recall, fmt.Sprintf("%.4f in %d searches, expected at least %g", m.Recall, m.Queries, o.recall)}
+	if !f.Passed {
+		f.Detail += "; run vector tune --save"
+	}
+	return f, err
+}
+
+func (v verdict) err() error {
+	if at := slices.IndexFunc(v.Checks, func(f finding) bool { return !f.Passed }); at >= 0 {
+		return fmt.Errorf("collection %s fails the check %s: %s", v.Collection, v.Checks[at].Check, v.Checks[at].Detail)
+	}
+	return nil
+}
+
+func (v verdict) String() string {
+	var b strings.Builder
+	for _, f := range v.Checks {
+		fmt.Fprintf(&b, "%-5s %-7s %s\n", map[bool]string{true: "ok", false: "FAIL"}[f.Passed], f.Check, f.Detail)
+	}
+	return b.String()
+}

@@ -1,0 +1,141 @@
+package vectorfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var errNoVector = errors.New("it is not a list of numbers")
+
+// denseOf reads a dense vector from a list of numbers of any type, or from text.
+func denseOf(value any) ([]float32, error) {
+	switch x := value.(type) {
+	case error:
+		return nil, x
+	case []float32:
+		return x, nil
+	case []any:
+		return denseOfList(x)
+	case map[string]any:
+		if x["type"] == int64(1) { // a DenseVector of Spark ML
+			return denseOf(x["values"])
+		}
+	case json.RawMessage:
+		if x[0] == '{' {
+			return nil, fmt.Errorf("%w; named vectors need --format points", errNoVector)
+		} else if x[0] != '"' {
+			return parseVector(x)
+		}
+	}
+	text, err := textOf(value)
+	if err != nil {
+		return nil, errNoVector
+	}
+	return denseOfText(strings.TrimSpace(text))
+}
+
+func denseOfList(list []any) (v []float32, err error) {
+	v = make([]float32, len(list))
+	for i, element := range list {
+		switch x := element.(type) {
+		case float64:
+			v[i], err = narrow(x)
+		case int64:
+			v[i] = float32(x)
+		case uint64:
+			v[i] = float32(x)
+		case decimal:
+			v[i], err = parseNumber(string(x))
+		case nil:
+			return nil, fmt.Errorf("number %d of the vector is null", i)
+		default:
+			return nil, errNoVector
+		}
+		if err != nil {
+			return nil, fmt.Errorf("number %d of the vector: %w", i, err)
+		}
+	}
+	return v, nil
+}
+
+// numpyScalar is how Python prints an element of list(array).
+var numpyScalar = regexp.MustCompile(`np\.\w+\(([^)]*)\)`)
+
+// denseOfText reads [1,2] of JSON and pgvector, {1,2} of PostgreSQL, (1, 2) of Python and [1. 2.] of NumPy.
+func denseOfText(text string) (v []float32, err error) {
+	if len(text) < 2 || !slices.Contains([]string{"[]", "{}", "()"}, text[:1]+text[len(text)-1:]) {
+		return nil, errNoVector
+	}
+	if text = text[1 : len(text)-1]; strings.Contains(text, "np.") {
+		text = numpyScalar.ReplaceAllString(text, "$1")
+	}
+	items := strings.FieldsSeq(text)
+	if strings.Contains(text, ",") {
+		items = strings.SplitSeq(text, ",")
+	}
+	for item := range items {
+		x, err := parseNumber(strings.TrimSpace(item))
+		if err != nil {
+			return nil, fmt.Errorf("number %d of the vector: %w", len(v), err)
+		}
+		if v = append(v, x); len(v) > MaxDimension {
+			return nil, fmt.Errorf("a vector has at most %d dimensions", MaxDimension)
+		}
+	}
+	return v, nil
+}
+
+func parseNumber(text string) (float32, error) {
+	x, err := strconv.ParseFloat(text, 32)
+	switch {
+	case text == "...":
+		return 0, errors.New("NumPy has left out numbers; write the file again with tolist()")
+	case err != nil:
+		return 0, fmt.Errorf("%.40q is not a 32-bit number", text)
+	}
+	return float32(x), nil
+}
+
+// parseVector reads a list of numbers from valid JSON. encoding/json would take several times as long, and null for 0.
+func parseVector(raw []byte) ([]float32, error) {
+	if raw[0] != '[' {
+		return nil, errNoVector
+	}
+	list := bytes.TrimSpace(raw[1 : len(raw)-1])
+	if len(list) == 0 {
+		return nil, nil
+	}
+	v := make([]float32, 0, min(1+bytes.Count(list, []byte{','}), MaxDimension+1))
+	for more := true; more; {
+		var item []byte
+		item, list, more = bytes.Cut(list, []byte{','})
+		item = bytes.TrimSpace(item)
+		// Valid JSON begins a number like this; what ParseFloat takes besides (0x, inf, underscores) is not valid JSON.
+		if !isNumberStart(item[0]) {
+			return nil, fmt.Errorf("number %d of the vector is %s", len(v), clip(item))
+		}
+		x, err := strconv.ParseFloat(string(item), 32)
+		if err != nil {
+			return nil, fmt.Errorf("number %d of the vector: %s is too large for a 32-bit number", len(v), clip(item))
+		}
+		if len(v) == MaxDimension {
+			return nil, fmt.Errorf("a vector has at most %d dimensions", MaxDimension)
+		}
+		v = append(v, float32(x))
+	}
+	return v, nil
+}
+
+func clip(b []byte) string {
+	const most = 40
+	if len(b) > most {
+		return string(bytes.ToValidUTF8(b[:most], nil)) + "…"
+	}
+	return string(b)
+}

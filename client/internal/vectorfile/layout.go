@@ -1,0 +1,179 @@
+package vectorfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// field is a value of a record: a json.RawMessage, a cell, a []float32, a payload value that may contain uint64 and NaN, nil for
+// null, or the error that reading it gave. An error counts only if the column is used.
+type field struct {
+	name  string
+	value any
+}
+
+// table is a file with columns.
+type table interface {
+	// header returns the number of rows or -1, and the names of the columns, or nil if each record has its own.
+	header() (rows int64, names []string)
+	// records starts at a row. It may leave out the columns that the layout does not use.
+	records(row int64, l *layout) (records, error)
+}
+
+type records interface {
+	// next is errEnd at the end. The slice is valid until the next call.
+	next() ([]field, error)
+	// line returns the line of the last record, or 0.
+	line() int
+	share() float64
+	close()
+}
+
+// skipRecords is for formats that cannot seek.
+func skipRecords(r records, rows int64) (records, error) {
+	for row := range rows {
+		if _, err := r.next(); err != nil {
+			if r.close(); errors.Is(err, errEnd) {
+				err = fmt.Errorf("the file has %d rows", row)
+			}
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// layout says which columns of a table are what. Its names are spelled as in the file, and empty if there is no such column.
+type layout struct {
+	table            table
+	options          Options
+	points           bool
+	id, vector, text string
+}
+
+func newLayout(t table, format Format, o Options) (*layout, error) {
+	l := &layout{table: t, options: o, points: format == Points}
+	rows, names := t.header()
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
+			return nil, fmt.Errorf("there are two columns %s; rename one", name)
+		}
+	}
+	if rows == 0 {
+		return l, nil
+	}
+	if names == nil {
+		first, err := l.firstRecord()
+		if err != nil || first == nil {
+			return l, err
+		}
+		for _, f := range first {
+			names = append(names, f.name)
+		}
+		slices.Sort(names)
+	}
+	if slices.Contains(names, "payload") && format == JSONLines {
+		o.Note("the column payload is loaded as a field of that name; for Qdrant's own point objects, use --format points")
+	}
+	return l, l.choose(names)
+}
+
+func (l *layout) choose(names []string) (err error) {
+	o := l.options
+	missing := func(name, remedy string) error {
+		return fmt.Errorf("there is no column %s; the file has %s; %s", name, strings.Join(names, ", "), remedy)
+	}
+	if id := cmp.Or(o.IDColumn, "id"); !o.Number {
+		if l.id = find(names, id); l.id == "" {
+			return missing(id, "name the IDs with --id-column, or number the rows with --number")
+		}
+	}
+	if l.points && o.TextColumn != "" {
+		return errors.New("--embed does not read points; load them, and run vector copy --embed")
+	}
+	if l.text = find(names, o.TextColumn); l.text == "" && o.TextColumn != "" {
+		return missing(o.TextColumn, "name one of them with --embed")
+	}
+	wanted := cmp.Or(o.VectorColumn, "vector")
+	if l.points || slices.Contains(names, extrasColumn) { // such a row may have no vector
+		l.vector = wanted
+		return nil
+	}
+	if l.vector = find(names, wanted); l.vector != "" || l.text != "" && o.VectorColumn == "" {
+		return nil
+	}
+	if o.VectorColumn == "" {
+		l.vector, err = l.guessVector()
+	}
+	if l.vector == "" && err == nil {
+		return missing(wanted, "name the vectors with --vector-column, or a text with --embed")
+	}
+	return err
+}
+
+// find returns a name as the file spells it, or "".
+func find(names []string, name string) string {
+	if slices.Contains(names, name) {
+		return name
+	}
+	if at := slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(other, name) }); at >= 0 {
+		return names[at]
+	}
+	return ""
+}
+
+// firstRecord returns all columns of the first row, or nil without one.
+func (l *layout) firstRecord() ([]field, error) {
+	r, err := l.table.records(0, &layout{})
+	if err != nil {
+		return nil, err
+	}
+	defer r.close()
+	first, err := r.next()
+	switch {
+	case errors.Is(err, errEnd):
+		return nil, nil
+	case err != nil:
+		return nil, &RowError{Err: err}
+	}
+	return append([]field{}, first...), nil
+}
+
+// guessVector returns the only column that has a list of numbers in the first row, or "".
+func (l *layout) guessVector() (string, error) {
+	first, err := l.firstRecord()
+	var candidates []string
+	for _, f := range first {
+		if v, err := denseOf(f.value); err == nil && len(v) > 0 && !slices.Contains(l.options.Payload, f.name) {
+			candidates = append(candidates, f.name)
+		}
+	}
+	switch slices.Sort(candidates); len(candidates) {
+	case 0:
+		return "", err
+	case 1:
+		l.options.Note("taking the column %s as the vector", candidates[0])
+		return candidates[0], nil
+	}
+	return "", fmt.Errorf("each of the columns %s can be the vector; name one with --vector-column", strings.Join(candidates, ", "))
+}
+
+func (l *layout) isPayload(name string) bool {
+	return l.options.Payload == nil || slices.Contains(l.options.Payload, name)
+}
+
+func (l *layout) uses(name string) bool {
+	return name == l.id || name == l.vector || name == l.text || name == extrasColumn || l.isPayload(name)
+}
+
+func (l *layout) shape() (int64, int) {
+	rows, _ := l.table.header()
+	return rows, -1
+}
+
+func (l *layout) from(row int64) (cursor, error) {
+	r, err := l.table.records(row, l)
+	return &rowCursor{records: r, layout: l, at: row}, err
+}

@@ -1,0 +1,209 @@
+package vectorfile
+
+import (
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+// npzFile is an archive of arrays with the same number of rows, each of which is a column.
+type npzFile struct {
+	rows    int64
+	names   []string
+	columns []npzColumn
+}
+
+type npzColumn struct {
+	member *zip.File
+	offset int64
+	npyArray
+}
+
+// openNPZ numbers the rows if no array has ids.
+func openNPZ(c content, o *Options) (*npzFile, error) {
+	archive, err := zip.NewReader(c.r, c.size)
+	if err != nil {
+		return nil, err
+	}
+	f := &npzFile{}
+	for _, member := range archive.File {
+		name, isArray := strings.CutSuffix(member.Name, ".npy")
+		if !isArray {
+			return nil, fmt.Errorf("it is a zip archive with %s, and no npz; unzip it, save a workbook as CSV, or a tensor with numpy.save", member.Name)
+		}
+		column, err := openNPZColumn(member)
+		if err != nil {
+			return nil, fmt.Errorf("array %s: %w", name, err)
+		}
+		f.names, f.columns = append(f.names, name), append(f.columns, column)
+	}
+	if err := f.keepRowsOfVectors(o); err != nil {
+		return nil, err
+	}
+	o.IDColumn = cmp.Or(o.IDColumn, find(f.names, "id"), find(f.names, "ids"))
+	o.Number = o.Number || o.IDColumn == ""
+	return f, nil
+}
+
+// keepRowsOfVectors leaves out the arrays that are not as long as that of the vectors, such as queries.
+func (f *npzFile) keepRowsOfVectors(o *Options) error {
+	var matrices []string
+	for i, column := range f.columns {
+		if len(column.shape) == 2 {
+			matrices = append(matrices, f.names[i])
+		}
+	}
+	name := find(matrices, cmp.Or(o.VectorColumn, "vector"))
+	if len(matrices) == 1 && o.VectorColumn == "" {
+		name = matrices[0]
+	}
+	if name == "" {
+		return fmt.Errorf("its arrays of two dimensions are %q; name one with --vector-column", matrices)
+	}
+	f.rows = f.columns[slices.Index(f.names, name)].shape[0]
+	for i, column := range slices.Backward(f.columns) {
+		if len(column.shape) > 0 && column.shape[0] == f.rows {
+			continue
+		}
+		if find([]string{"id", "ids"}, f.names[i]) != "" && !o.Number {
+			return fmt.Errorf("the array %s does not have %d rows as %s does; --number ignores it", f.names[i], f.rows, name)
+		}
+		o.Note("the array %s is left out, because it does not have %d rows", f.names[i], f.rows)
+		f.names, f.columns = slices.Delete(f.names, i, i+1), slices.Delete(f.columns, i, i+1)
+	}
+	return nil
+}
+
+func openNPZColumn(member *zip.File) (c npzColumn, err error) {
+	r, err := member.Open()
+	if err != nil {
+		return c, err
+	}
+	defer func() { _ = r.Close() }()
+	head, err := io.ReadAll(io.LimitReader(r, 2*maxNPYHeader))
+	if err != nil {
+		return c, err
+	}
+	text, offset, err := npyHeader(bytes.NewReader(head), int64(len(head)))
+	if err != nil {
+		return c, err
+	}
+	array, err := parseNPYHeader(text)
+	return npzColumn{member, offset, array}, err
+}
+
+// decoder returns the bytes of a row, and how they become the value of a field.
+func (c npzColumn) decoder(maxRow int) (int, func([]byte) any) {
+	width, numbers, _ := npyNumbers(c.descr) // nil for other types
+	kind := strings.TrimLeft(strings.TrimRight(c.descr, "0123456789"), "<|")
+	length, _ := strconv.Atoi(strings.TrimLeft(c.descr, "<|US"))
+	dense := func(b []byte) any {
+		v := make([]float32, len(b)/width)
+		if err := numbers(b, v); err != nil {
+			return err
+		}
+		return v
+	}
+	switch {
+	case len(c.shape) == 2 && numbers != nil && !c.fortran && c.shape[1] <= MaxDimension:
+		return width * int(c.shape[1]), dense
+	case len(c.shape) != 1 || length > maxRow/4:
+	case kind == "U":
+		return 4 * length, func(b []byte) any {
+			text, _ := utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM).NewDecoder().Bytes(b) // it replaces what is invalid
+			return utf8Text(bytes.TrimRight(text, "\x00"))
+		}
+	case kind == "S":
+		return length, func(b []byte) any { return utf8Text(bytes.TrimRight(b, "\x00")) }
+	case kind == "b":
+		return 1, func(b []byte) any { return b[0] != 0 }
+	case numbers != nil && len(kind) == 1:
+		return width, func(b []byte) any { return scalarOf(kind, b) }
+	}
+	return 0, func([]byte) any {
+		return fmt.Errorf("an array of type %s and shape %v cannot be read; save numpy.ascontiguousarray of numbers, or astype(str)", c.descr, c.shape)
+	}
+}
+
+// scalarOf reads a little-endian number of the kind i, u or f.
+func scalarOf(kind string, b []byte) any {
+	var padded [8]byte
+	unused := 64 - 8*copy(padded[:], b)
+	switch bits := binary.LittleEndian.Uint64(padded[:]); {
+	case kind == "u":
+		return bits
+	case kind == "i":
+		return int64(bits<<unused) >> unused
+	case len(b) == 2:
+		return float64(half(uint16(bits)))
+	case len(b) == 4:
+		return float64(math.Float32frombits(uint32(bits)))
+	default:
+		return math.Float64frombits(bits)
+	}
+}
+
+func (f *npzFile) header() (int64, []string) { return f.rows, f.names }
+
+func (f *npzFile) records(row int64, l *layout) (records, error) {
+	c := &npzRecords{rows: f.rows}
+	for i, column := range f.columns {
+		if !l.uses(f.names[i]) {
+			continue
+		}
+		r, err := column.member.Open()
+		if err == nil {
+			_, err = io.CopyN(io.Discard, r, column.offset)
+		}
+		if err != nil {
+			return nil, err
+		}
+		size, decode := column.decoder(l.options.withDefaults().MaxLine)
+		c.arrays = append(c.arrays, npzReader{f.names[i], bufio.NewReaderSize(r, 64<<10), make([]byte, size), decode})
+	}
+	return skipRecords(c, row)
+}
+
+type npzRecords struct {
+	arrays    []npzReader
+	row, rows int64
+}
+
+type npzReader struct {
+	name    string
+	from    *bufio.Reader
+	encoded []byte
+	decode  func([]byte) any
+}
+
+func (*npzRecords) line() int        { return 0 }
+func (*npzRecords) close()           {}
+func (c *npzRecords) share() float64 { return float64(c.row) / float64(max(1, c.rows)) }
+
+func (c *npzRecords) next() (record []field, err error) {
+	for _, a := range c.arrays {
+		if c.row == c.rows { // the checksum is verified at the end
+			_, err = io.Copy(io.Discard, struct{ io.Reader }{a.from}) // WriteTo would drop a pending error
+		} else if _, err = io.ReadFull(a.from, a.encoded); err == nil {
+			record = append(record, field{a.name, a.decode(a.encoded)})
+		}
+		if err != nil {
+			return nil, fmt.Errorf("array %s: %w", a.name, err)
+		}
+	}
+	if c.row == c.rows {
+		return nil, errEnd
+	}
+	c.row++
+	return record, nil
+}

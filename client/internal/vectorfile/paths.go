@@ -1,0 +1,97 @@
+package vectorfile
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// SettingsSuffix ends the name of the file with the collection's settings beside an export.
+const SettingsSuffix = ".collection.json"
+
+// notData matches what lies beside the data of Spark, of Hugging Face, and of our own loads and exports.
+var notData = regexp.MustCompile(`(?i)^[._]|^(readme|license|notice)(\.txt)?$|^dataset_(infos?|dict)\.json$|^cache-.*\.arrow$|\.(md|crc|py|lock|partial|progress(\.new|\.embeddings)?|collection\.json)$`)
+
+// Expand returns the files that arguments name: files, "-", glob patterns and folders. Files of a pattern or a folder are in
+// natural order, so that part_10 follows part_9.
+func Expand(arguments []string, note func(format string, args ...any)) (paths []string, err error) {
+	for _, argument := range arguments {
+		matches := []string{argument}
+		if _, missing := os.Stat(argument); missing != nil && argument != "-" {
+			if matches, _ = filepath.Glob(argument); len(matches) == 0 {
+				return nil, missing
+			}
+		}
+		var found []string
+		for _, match := range matches {
+			// The shell has expanded a pattern if there are several arguments.
+			if info, err := os.Stat(match); err == nil && !info.IsDir() && len(arguments)+len(matches) > 2 && isBesideData(match) {
+				note("leaving out %s, which by its name is no data", match)
+			} else if found, err = appendFiles(found, match); err != nil {
+				return nil, err
+			}
+		}
+		slices.SortFunc(found, func(a, b string) int { return strings.Compare(padNumbers(a)+a, padNumbers(b)+b) })
+		paths = append(paths, found...)
+	}
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("%s has no files with data", strings.Join(arguments, ", "))
+	}
+	return paths, nil
+}
+
+func isBesideData(path string) bool {
+	if filepath.Base(path) == "state.json" {
+		_, err := os.Stat(filepath.Join(filepath.Dir(path), "dataset_info.json"))
+		return err == nil
+	}
+	return notData.MatchString(filepath.Base(path))
+}
+
+func appendFiles(paths []string, path string) ([]string, error) {
+	if info, err := os.Stat(path); path == "-" || err == nil && !info.IsDir() {
+		return append(paths, path), nil
+	}
+	if strings.HasSuffix(path, ".progress.embeddings") {
+		return paths, nil
+	}
+	entries, err := os.ReadDir(path)
+	for _, entry := range entries {
+		if entry.Name() == "_delta_log" {
+			return nil, fmt.Errorf("%s is a Delta table, whose files include deleted rows; write it as plain Parquet", path)
+		}
+		if inner := filepath.Join(path, entry.Name()); err == nil && !isBesideData(inner) {
+			paths, err = appendFiles(paths, inner)
+		}
+	}
+	return paths, err
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+func padNumbers(path string) string {
+	return digits.ReplaceAllStringFunc(path, func(number string) string { return fmt.Sprintf("%020s", number) })
+}
+
+// partitions returns the columns that Spark and Hive keep in the names of folders, such as lang=en, instead of in the files. As
+// there, only the folders below an argument count.
+func partitions(path string, arguments []string) map[string]string {
+	columns := map[string]string{}
+	for _, argument := range arguments {
+		below, err := filepath.Rel(argument, filepath.Dir(path))
+		if err != nil || !filepath.IsLocal(below) {
+			continue
+		}
+		for folder := range strings.SplitSeq(filepath.ToSlash(below), "/") {
+			name, value, _ := strings.Cut(folder, "=")
+			if text, err := url.PathUnescape(value); err == nil && isFilled(text) && text != "__HIVE_DEFAULT_PARTITION__" {
+				columns[name] = text
+			}
+		}
+	}
+	return columns
+}
