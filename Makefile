@@ -134,7 +134,7 @@ image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEP
 package: $(BIN)/.helm-$(HELM_VERSION) ## Package the chart, with the profiles, into dist/.
 	scripts/package.sh dist
 
-publish: preflight-registry package ## Push the shepherd image and the chart to an OCI registry: OCI_REGISTRY=registry.example.org/charts.
+publish: preflight-registry package ## Push the images of shepherd and vector, and the chart, to an OCI registry: OCI_REGISTRY=registry.example.org/charts.
 	scripts/publish.sh "$(OCI_REGISTRY)"
 
 ##@ Release

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# publish.sh REGISTRY pushes the shepherd image, and the chart with the repository and digest of that image. The script
+# publish.sh REGISTRY pushes the images of shepherd and vector, and the chart with the digest of the first. The script
 # builds the published chart in dist/publish. The files in the repository do not change. For a registry without TLS, set
 # HELM_PUSH_FLAGS=--plain-http. IMAGE_PUSH_FLAGS are additional flags of tools/image. For example, -binary
-# linux/amd64=FILE -binary linux/arm64=FILE pushes existing binaries.
+# linux/amd64=FILE -binary linux/arm64=FILE pushes existing binaries. VECTOR_PUSH_FLAGS is the same for vector.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 registry=${1:-}
@@ -14,6 +14,9 @@ image=$registry/qdrant-shepherd
 # shellcheck disable=SC2086 # the flags are words
 digest=$(go run ./tools/image -version "$version" -platform linux/amd64,linux/arm64 -push "$image:${version//+/_}" ${IMAGE_PUSH_FLAGS:-})
 [[ $digest =~ ^sha256:[0-9a-f]{64}$ ]] || { echo "make publish: invalid image digest: $digest" >&2; exit 1; }
+vector=$registry/qdrant-vector:${version//+/_}
+# shellcheck disable=SC2086 # the flags are words
+vector+=@$(go run ./tools/image -command vector -version "$version" -platform linux/amd64,linux/arm64 -push "$vector" ${VECTOR_PUSH_FLAGS:-})
 
 rm -rf dist/publish
 mkdir -p dist/publish
@@ -28,5 +31,6 @@ awk -v image="$image" -v digest="$digest" '
 scripts/package.sh dist/publish dist/publish/values.yaml
 # shellcheck disable=SC2086 # the flags are words
 helm push ${HELM_PUSH_FLAGS:-} "dist/publish/qdrant-$version.tgz" "oci://$registry"
+echo "the image of the command vector: $vector"
 echo "the chart's defaults have neither shepherd nor an API key; for production, follow docs/install.md"
 echo "install the chart: helm install q oci://$registry/qdrant --version $version"

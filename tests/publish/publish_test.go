@@ -42,6 +42,7 @@ func TestPublish(t *testing.T) {
 	home := t.TempDir()
 	environment := append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "DOCKER_CONFIG="+home,
 		"HELM_PUSH_FLAGS=--plain-http",
+		fmt.Sprintf("VECTOR_PUSH_FLAGS=-binary linux/amd64=%s -binary linux/arm64=%s", standIn(t, elf.EM_X86_64), standIn(t, elf.EM_AARCH64)),
 		fmt.Sprintf("IMAGE_PUSH_FLAGS=-binary linux/amd64=%s -binary linux/arm64=%s", standIn(t, elf.EM_X86_64), standIn(t, elf.EM_AARCH64)))
 	// What bounds a command is the deadline of the whole test run: a slow machine compiles tools/image for minutes.
 	run := func(name string, args ...string) (string, error) {
@@ -65,6 +66,7 @@ func TestPublish(t *testing.T) {
 	out, err = run("make", "publish", "OCI_REGISTRY="+reference)
 	require.NoError(t, err, out)
 	assert.Contains(t, out, reference+"/qdrant")
+	assert.Len(t, platforms(t, regexp.MustCompile(`\S+/qdrant-vector:\S+@sha256:\w+`).FindString(out)), 2, "the image of vector")
 	assert.Equal(t, before, values(), "the tree names no registry")
 
 	template := func(args ...string) string {

@@ -24,7 +24,7 @@ const account = "1000:2000"
 var epoch = time.Unix(0, 0).UTC()
 
 // assemble puts the certificate authorities, which seldom change, and the binary into separate layers.
-func assemble(binary []byte, version string, platform v1.Platform) (v1.Image, error) {
+func assemble(command string, binary []byte, version string, platform v1.Platform) (v1.Image, error) {
 	authorities, err := layer(
 		entry{name: "etc", dir: true}, entry{name: "etc/ssl", dir: true}, entry{name: "etc/ssl/certs", dir: true},
 		entry{name: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, content: authorities()},
@@ -32,14 +32,14 @@ func assemble(binary []byte, version string, platform v1.Platform) (v1.Image, er
 	if err != nil {
 		return nil, err
 	}
-	program, err := layer(entry{name: "shepherd", mode: 0o755, content: binary})
+	program, err := layer(entry{name: command, mode: 0o755, content: binary})
 	if err != nil {
 		return nil, err
 	}
 	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err = mutate.Append(image,
 		mutate.Addendum{Layer: authorities, MediaType: types.OCILayer, History: v1.History{Created: v1.Time{Time: epoch}, CreatedBy: "certificate authorities"}},
-		mutate.Addendum{Layer: program, MediaType: types.OCILayer, History: v1.History{Created: v1.Time{Time: epoch}, CreatedBy: "shepherd " + version}},
+		mutate.Addendum{Layer: program, MediaType: types.OCILayer, History: v1.History{Created: v1.Time{Time: epoch}, CreatedBy: command + " " + version}},
 	)
 	if err != nil {
 		return nil, fmt.Errorf("stacking the image's layers: %w", err)
@@ -53,12 +53,12 @@ func assemble(binary []byte, version string, platform v1.Platform) (v1.Image, er
 	file.Created = v1.Time{Time: epoch}
 	file.Config = v1.Config{
 		User:       account,
-		Entrypoint: []string{"/shepherd"},
+		Entrypoint: []string{"/" + command},
 		WorkingDir: "/",
 		// So that `kubectl exec … -- shepherd status` finds it.
 		Env: []string{"PATH=/"},
 		Labels: map[string]string{
-			"org.opencontainers.image.title":    "shepherd",
+			"org.opencontainers.image.title":    command,
 			"org.opencontainers.image.version":  version,
 			"org.opencontainers.image.licenses": "Apache-2.0",
 		},

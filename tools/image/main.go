@@ -1,14 +1,15 @@
-// Command image builds the image of shepherd from this module alone: the static binary and the public certificate
+// Command image builds the image of shepherd or vector from this module alone: the static binary and the public certificate
 // authorities on an empty base. The same sources and the same Go version produce the same bytes, so anyone can verify
 // a digest by building again.
 //
-//	image [-version V] [-platform linux/amd64,linux/arm64] [-binary PLATFORM=FILE]...
+//	image [-command NAME] [-version V] [-platform linux/amd64,linux/arm64] [-binary PLATFORM=FILE]...
 //	      [-tag NAME:TAG -tarball FILE] [-push REPOSITORY:TAG]
 //
 // It prints the digest. With -binary it uses an existing binary for a platform instead of compiling one.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -36,15 +37,19 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("image", flag.ContinueOnError)
 	module := flags.String("module", ".", "directory of the module")
+	command := flags.String("command", "shepherd", "shepherd or vector")
 	version := flags.String("version", "dev", "what `shepherd version` says")
 	platforms := flags.String("platform", "linux/"+runtime.GOARCH, "platforms, separated by commas; a tarball has one")
 	binaries := prebuilt{}
 	flags.Func("binary", "`PLATFORM=FILE`: take this binary for the platform and do not compile one; once for each platform", binaries.add)
 	tarball := flags.String("tarball", "", "file to write, as `docker load` reads it")
-	tag := flags.String("tag", "qdrant-shepherd:dev", "name of the image in the tarball")
+	tag := flags.String("tag", "", "name of the image in the tarball; by default qdrant-COMMAND:dev")
 	push := flags.String("push", "", "repository and tag to push to, with the credentials of `docker login`")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+	if commands[*command] == "" {
+		return fmt.Errorf("-command: %q is neither shepherd nor vector", *command)
 	}
 	if *tarball != "" && strings.Contains(*platforms, ",") {
 		return errors.New("a tarball can have only one platform: set -platform")
@@ -61,12 +66,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 			used++
 			binary, err = binaries.read(*platform)
 		} else {
-			binary, err = compileAloud(ctx, *module, *version, *platform, stderr)
+			binary, err = compileAloud(ctx, *module, *command, *version, *platform, stderr)
 		}
 		if err != nil {
 			return err
 		}
-		image, err := assemble(binary, *version, *platform)
+		image, err := assemble(*command, binary, *version, *platform)
 		if err != nil {
 			return err
 		}
@@ -75,7 +80,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if used != len(binaries) {
 		return errors.New("-platform does not include the platform of a -binary")
 	}
-	digest, err := deliver(ctx, images, *tarball, *tag, *push)
+	digest, err := deliver(ctx, images, *tarball, cmp.Or(*tag, "qdrant-"+*command+":dev"), *push)
 	if err != nil {
 		return err
 	}
@@ -84,10 +89,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 }
 
 // compileAloud says what takes so long: the first time, all of Kubernetes' client is compiled too.
-func compileAloud(ctx context.Context, module, version string, platform v1.Platform, stderr io.Writer) ([]byte, error) {
-	_, _ = fmt.Fprintf(stderr, "compiling shepherd for %s\n", platform)
+func compileAloud(ctx context.Context, module, command, version string, platform v1.Platform, stderr io.Writer) ([]byte, error) {
+	_, _ = fmt.Fprintf(stderr, "compiling %s for %s\n", command, platform)
 	began := time.Now()
-	binary, err := compile(ctx, module, version, platform)
+	binary, err := compile(ctx, module, command, version, platform)
 	if err == nil {
 		_, _ = fmt.Fprintf(stderr, "compiled it in %.0f s\n", time.Since(began).Seconds())
 	}

@@ -129,7 +129,7 @@ func TestAnIndexNamesEachPlatform(t *testing.T) {
 	t.Parallel()
 	var images []v1.Image
 	for _, platform := range []v1.Platform{{OS: "linux", Architecture: "amd64"}, {OS: "linux", Architecture: "arm64"}} {
-		image, err := assemble([]byte("binary of "+platform.Architecture), "1.2.3", platform)
+		image, err := assemble("shepherd", []byte("binary of "+platform.Architecture), "1.2.3", platform)
 		require.NoError(t, err)
 		images = append(images, image)
 	}

@@ -22,7 +22,7 @@ func TestPush(t *testing.T) {
 	repository := strings.TrimPrefix(server.URL, "http://") + "/charts/shepherd"
 	var images []v1.Image
 	for _, arch := range []string{"amd64", "arm64"} {
-		image, err := assemble([]byte("binary of "+arch), "1.2.3", v1.Platform{OS: "linux", Architecture: arch})
+		image, err := assemble("shepherd", []byte("binary of "+arch), "1.2.3", v1.Platform{OS: "linux", Architecture: arch})
 		require.NoError(t, err)
 		images = append(images, image)
 	}
