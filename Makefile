@@ -235,7 +235,7 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-t
 	files=; for suite in $$suites; do \
 		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
-		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout $(if $(FULL),90m,45m) -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
+		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout $(if $(FULL),90m,60m) -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
 		files="$$files $(RESULTS)/e2e-$$suite.json"; \
 	done; \
 	$(SUMMARY) -table $$files

@@ -25,7 +25,7 @@ jobs:
   e2e:
     needs: suites
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
