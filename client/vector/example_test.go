@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"os"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/client/vector/metric"
 )
 
 // Book is the document of the examples: an id, a dense and a sparse vector, and payload with indexes.
@@ -50,7 +52,7 @@ func ExampleConnect() {
 	db, err := vector.Connect(ctx, vector.Config{
 		Target:     target, // such as dns:///q-qdrant-clients:6334
 		APIKey:     apiKey,
-		EF:         128,                          // of searches; the default
+		EF:         128,                          // of searches; without it, that of vector tune --save, or 128
 		Registerer: prometheus.DefaultRegisterer, // metrics
 		Retry:      vector.Retry{Attempts: 5},    // the default
 		Ordering:   vector.WriteWeak,             // the default
@@ -535,4 +537,45 @@ func ExampleCollection_Page() {
 	fmt.Println(len(page.Documents), len(next.Documents), next.Next == nil)
 	// Output:
 	// 3 2 true
+}
+
+func ExampleCollection_Rerank() {
+	books, query := library("rerank"), shelf()[0].Text
+
+	// The Chebyshev distance, among the 100 nearest by the collection's own distance.
+	hits, err := books.Rerank(ctx, vector.Nearest(query), 100, func(hit vector.Hit[Book]) (distance float64) {
+		for i, x := range hit.Document.Text {
+			distance = max(distance, math.Abs(float64(x-query[i])))
+		}
+		return distance
+	}, vector.Limit(1))
+	check(err)
+	fmt.Println(hits[0].ID)
+	// Output:
+	// 1
+}
+
+func ExampleOpen_metric() {
+	type Flat struct {
+		ID       uint64    `vector:",id"`
+		Features []float32 `vector:"features,vector,size=2,distance=euclid"`
+	}
+	check(db.DropCollection(ctx, "flats"))
+	flats, err := vector.Open[Flat](ctx, db, "flats")
+	check(err)
+	weighted, err := metric.Weighted([]float64{100, 1}) // rooms, square meters
+	check(err)
+	check(weighted.Bind(ctx, db, "flats", "features")) // refuses other weights from now on
+
+	features := func(v ...float32) []float32 {
+		transformed, err := weighted.Transform(v)
+		check(err)
+		return transformed
+	}
+	check(flats.Upsert(ctx, Flat{1, features(2, 60)}, Flat{2, features(3, 65)}))
+	hits, err := flats.Search(ctx, vector.Nearest(features(3, 60)))
+	check(err)
+	fmt.Println(hits[0].ID, weighted.Distance(hits[0].Score))
+	// Output:
+	// 2 5
 }

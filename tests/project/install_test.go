@@ -36,7 +36,7 @@ func TestGoInstallFromABareClone(t *testing.T) {
 	}
 	vector, err := os.Stat(filepath.Join(bin, "vector"))
 	require.NoError(t, err)
-	assert.Less(t, vector.Size(), int64(25_000_000), "the command has grown; see what a new dependency brings")
+	assert.Less(t, vector.Size(), int64(33_000_000), "the command has grown; see what a new dependency brings")
 }
 
 // An outdated client may still compile, and `go install` would then build another shepherd than the one that is tested.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -100,6 +101,9 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 
 // prepare creates the collection, or checks that the copy erases no vectors in it.
 func (c *copying) prepare(ctx context.Context, s *settings, source *origin) (err error) {
+	if c.to.c == nil && !vector.DeferredSince(source.info.Raw).IsZero() {
+		return fmt.Errorf("creating collection %s: a load has delayed the index of the other one: try again when it is over", c.to.name)
+	}
 	if c.embedding.field != "" {
 		if c.vectorName, err = chooseVector(source.c.Name(), source.info.Raw, c.vectorName); err != nil {
 			return err
@@ -110,13 +114,17 @@ func (c *copying) prepare(ctx context.Context, s *settings, source *origin) (err
 		if err = cmp.Or(err, c.embedding.connect(ctx, s, c.to.info, c.vectorName)); err != nil {
 			return err
 		}
-		source.resize(c.vectorName, len(c.embedding.model.Fingerprint))
+		dimension := len(c.embedding.model.Fingerprint)
+		if c.to.c != nil && vectorconfig.Dense(c.to.info.Raw)[c.vectorName].GetSize() != uint64(dimension) {
+			return fmt.Errorf("collection %s has no vector %q of the model's %d dimensions: copy to a new collection", c.to.name, c.vectorName, dimension)
+		}
+		source.resize(c.vectorName, dimension)
 	}
 	if c.to.c == nil {
 		source.setShards(c.shards, c.replicas, 0)
 		err = c.to.create(ctx, source.definition)
 	} else if err = c.to.checkModels(source.definition); err == nil {
-		err = c.to.protect(ctx, c.documents(ctx, source), guard{erases: c.to.info.Points > 0 && len(vectorNames(c.to.info.Raw)) > 1, embedded: c.vectorName})
+		err = c.to.protect(ctx, c.documents(ctx, source), guard{erases: c.to.info.Points > 0, embedded: c.vectorName})
 	}
 	if err != nil {
 		return err

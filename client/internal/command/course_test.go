@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 )
@@ -180,11 +181,11 @@ func TestAnExportContinuesOnlyItsOwnRows(t *testing.T) {
 	}
 
 	interrupt()
-	require.NoError(t, os.Truncate(out+partialSuffix, 100))
+	require.NoError(t, os.Truncate(out+vectorfile.PartialSuffix, 100))
 	assert.Contains(t, d.run(args...).err, "starting over", "the file is shorter")
 
 	interrupt()
-	require.NoError(t, os.Remove(out+partialSuffix))
+	require.NoError(t, os.Remove(out+vectorfile.PartialSuffix))
 	assert.Contains(t, d.run(args...).err, "starting over", "the file is gone")
 
 	interrupt()

@@ -141,6 +141,11 @@ func (d definition) setShards(shards, replicas, consistency int) {
 	}
 }
 
+// model returns the name of a vector's embedding model, or "".
+func (d definition) model(vector string) string {
+	return d.Collection.request.GetMetadata()[metadata.Key(metadata.Model, vector)].GetStructValue().GetFields()["name"].GetStringValue()
+}
+
 var vectorRecords = []string{metadata.Tuning, metadata.Model, metadata.Metric}
 
 // rename gives a dense vector and its records another name.

@@ -29,7 +29,7 @@ type destination struct {
 }
 
 func (d *destination) define(f *commandline.Set) {
-	f.BoolVar(&d.update, "update", false, "keep the other vectors and payload fields of a stored point, instead of replacing the point")
+	f.BoolVar(&d.update, "update", false, "keep the other vectors and payload fields of a stored point, instead of replacing the point; a null in JSON deletes a field")
 	f.BoolVar(&d.overwrite, "overwrite", false, "replace stored points even if that erases vectors, or the numbered rows of another file")
 }
 
@@ -58,11 +58,10 @@ func (d *destination) create(ctx context.Context, as definition) error {
 
 // checkModels refuses the vectors of a collection that names another model.
 func (d *destination) checkModels(of definition) error {
-	other := vector.Info{Raw: &qdrant.CollectionInfo{Config: &qdrant.CollectionConfig{Metadata: of.Collection.request.GetMetadata()}}}
 	for name := range of.dense() {
 		ours, _ := d.info.Model(name) // what cannot be read cannot be compared
-		if theirs, _ := other.Model(name); ours != nil && theirs != nil && ours.Name != theirs.Name {
-			return fmt.Errorf("collection %s has vectors of the model %s, and these are of %s: compute them again with --embed", d.name, ours.Name, theirs.Name)
+		if theirs := of.model(name); ours != nil && theirs != "" && ours.Name != theirs {
+			return fmt.Errorf("collection %s has vectors of the model %s, and these are of %s: compute them again with --embed", d.name, ours.Name, theirs)
 		}
 	}
 	return nil

@@ -15,11 +15,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 )
 
-const (
-	// Before version 3, the rows of an unfinished export are in the file itself.
-	exportVersion = 3
-	partialSuffix = ".partial"
-)
+// Before version 3, the rows of an unfinished export are in the file itself.
+const exportVersion = 3
 
 // exported is the progress of an export, in a file beside that which it writes.
 type exported struct {
@@ -78,7 +75,7 @@ func (p *exported) resume(s *settings, record, path string) error {
 	if before.At.Rows == 0 {
 		return nil
 	}
-	written := path + partialSuffix
+	written := path + vectorfile.PartialSuffix
 	if before.Version < exportVersion {
 		written = path
 	}
@@ -92,7 +89,7 @@ func (p *exported) resume(s *settings, record, path string) error {
 	}
 	p.cursor, p.At = before.cursor, before.At
 	s.note("continuing at row %s", count(p.At.Rows))
-	return os.Rename(written, path+partialSuffix)
+	return os.Rename(written, path+vectorfile.PartialSuffix)
 }
 
 // save writes the progress after everything that it counts is in the file.

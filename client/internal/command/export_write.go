@@ -87,7 +87,7 @@ func (e *export) toStream(ctx context.Context, rows *exportRows, path string, pr
 func (e *export) toFile(ctx context.Context, rows *exportRows, path string, progress *exported) error {
 	resolved, _ := filepath.EvalSymlinks(path) // "" for a new file
 	final := cmp.Or(resolved, path)
-	record, partial, resumable := path+".progress", final+partialSuffix, rows.format != vectorfile.Parquet
+	record, partial, resumable := path+".progress", final+vectorfile.PartialSuffix, rows.format != vectorfile.Parquet
 	if resumable && !e.restart {
 		if err := progress.resume(rows.s, record, final); err != nil {
 			return err

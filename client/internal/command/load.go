@@ -85,7 +85,7 @@ func (l *load) run(ctx context.Context, s *settings, args []string) (err error) 
 	if err != nil {
 		return err
 	}
-	exported, err := readSettings(l.settings, paths[0])
+	exported, err := readAllSettings(l.settings, paths)
 	if err != nil {
 		return err
 	}
@@ -129,6 +129,8 @@ func (l *load) open(s *settings, args, paths []string, exported *settingsFile) (
 	}
 	if !s.flags.Changed("vector-column") {
 		o.VectorColumn = columns.VectorColumn
+	} else if exported != nil && o.VectorColumn != exported.VectorColumn {
+		return nil, commandline.Usage("--vector-column: %s names the column %q; remove the flag, or add --settings none", exported.path, exported.VectorColumn)
 	}
 	o.NameIDs, o.TextColumn, o.Note = o.NameIDs || exported != nil, l.embedding.field, s.noteOnce
 	rows = &source{}
@@ -198,6 +200,9 @@ func (l *load) record(s *settings, paths []string, rows *source) (*record, error
 		"format": string(rows.Format), "id column": l.file.IDColumn, "vector column": l.file.VectorColumn, "payload": payload,
 		"numbered": fmt.Sprint(l.file.Number), "first id": fmt.Sprint(l.file.FirstID), "names as ids": fmt.Sprint(l.file.NameIDs),
 		"vector name": l.target.vectorName, "embedded column": l.embedding.field, "shard key": l.shardKey,
+	}
+	if reading["update"] = ""; l.to.update { // empty, as in a checkpoint without the key
+		reading["update"] = "true"
 	}
 	where := l.progressFile
 	if where == "" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -25,18 +26,25 @@ func (l *load) prepare(ctx context.Context, s *settings, rows *source, exported 
 	}
 	rows.vectorName = t.vectorName
 	example := *cmp.Or(rows.Example, &vectorfile.Row{})
+	if example.Vectors[t.vectorName] != nil && s.flags.Changed("vector-name") && l.embedding.field == "" {
+		return 0, commandline.Usage("--vector-name: the rows name their vectors, and all are loaded; remove the flag")
+	}
 	if l.embedding.field != "" {
 		if err := l.embedding.connect(ctx, s, to.info, t.vectorName); err != nil {
 			return 0, err
 		}
 		example.Vector = l.embedding.model.Fingerprint
 	} else if exported != nil {
+		if t.vectorName != exported.VectorName && exported.dense()[t.vectorName] != nil {
+			return 0, commandline.Usage("--vector-name: the export has a vector %q of its own; to load only that, export it with --vector-name", t.vectorName)
+		}
+		exported.rename(exported.VectorName, t.vectorName)
 		if err := to.checkModels(exported.definition); err != nil {
 			return 0, err
 		}
 	}
 	if to.c != nil {
-		skip, err = l.checkExisting(ctx, s, rows, example, skip)
+		skip, err = l.checkExisting(ctx, s, rows, example, exported != nil, skip)
 	} else {
 		if skip > 0 {
 			s.note("collection %s was not there any more: beginning at the first row", t.collection)
@@ -55,7 +63,9 @@ func (l *load) prepare(ctx context.Context, s *settings, rows *source, exported 
 // create prefers the flags to the settings of an export, and those to what the first row shows.
 func (l *load) create(ctx context.Context, s *settings, d definition, exported *settingsFile, dimension int) error {
 	if exported != nil {
-		d = exported.definition
+		if d = exported.definition; !s.flags.Changed("profile") { // QDRANT_PROFILE is only a default
+			l.target.graph = [2]int{l.target.m, l.target.efConstruct}
+		}
 		if d.rename(exported.VectorName, l.target.vectorName); l.embedding.field != "" {
 			d.resize(l.target.vectorName, dimension)
 		}
@@ -68,7 +78,7 @@ func (l *load) create(ctx context.Context, s *settings, d definition, exported *
 	return l.to.create(ctx, d)
 }
 
-func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, example vectorfile.Row, skip int) (int, error) {
+func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, example vectorfile.Row, isExport bool, skip int) (int, error) {
 	t, to := &l.target, &l.to
 	if err := t.fits(vectorconfig.Dense(to.info.Raw), len(example.Vector), s.flags.Changed("distance")); err != nil {
 		return 0, fmt.Errorf("loading into collection %s: %w", t.collection, err)
@@ -94,7 +104,7 @@ func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, exa
 	}
 	return skip, to.protect(ctx, rows.from(skip), guard{
 		// Rows of an export and points may lack even the only vector.
-		erases:   len(vectorNames(to.info.Raw)) > 1 || example.Vectors != nil || rows.Format == vectorfile.Points,
-		numbered: rows.Numbered, embedded: t.vectorName, textField: l.embedding.field,
+		erases:   len(vectorNames(to.info.Raw)) > 1 || isExport || example.Vectors != nil || rows.Format == vectorfile.Points,
+		numbered: rows.Numbered, resumed: skip > 0, embedded: t.vectorName,
 	})
 }

@@ -25,6 +25,9 @@ func openOrigin(ctx context.Context, s *settings, db *vector.DB, name string, fi
 	if o.c, o.info, err = openToRead(ctx, db, name); err == nil {
 		o.definition, err = readDefinition(ctx, db, name, o.info.Raw)
 	}
+	if err == nil && !vector.DeferredSince(o.info.Raw).IsZero() {
+		s.note("a load into collection %s has not finished, so it may be incomplete", name)
+	}
 	return o, err
 }
 

@@ -22,8 +22,10 @@ type guard struct {
 	erases bool
 	// numbered: the ids are row numbers, so a stored point with other content is from another file.
 	numbered bool
-	// embedded is the vector that a document with a text will get, from the payload field textField.
-	embedded, textField string
+	// embedded is the vector that a document with a text will get.
+	embedded string
+	// resumed: the first run has compared the rows, and may have written some behind its checkpoint.
+	resumed bool
 }
 
 // protect compares all documents with the stored points, before any is written.
@@ -68,7 +70,7 @@ func (g guard) check(old, next document, params map[string]*qdrant.VectorParams)
 		v, has := next.Vectors[name]
 		same := !g.numbered || !has || sameVector(stored, v, params[name])
 		if next.text != "" && name == g.embedded {
-			has, same = true, !g.numbered || fmt.Sprint(old.Payload[g.textField]) == fmt.Sprint(next.Payload[g.textField]) && old.Payload[g.textField] != nil
+			has, same = true, !g.numbered || g.sameText(old, next)
 		}
 		switch {
 		case !has && g.erases:
@@ -79,6 +81,16 @@ func (g guard) check(old, next document, params map[string]*qdrant.VectorParams)
 		}
 	}
 	return nil
+}
+
+// sameText compares the payload fields with the text. Without one, only a resumed load can know that a point is its own.
+func (g guard) sameText(old, next document) bool {
+	for name, value := range next.Payload {
+		if text, _ := value.(string); text == next.text {
+			return reflect.DeepEqual(old.Payload[name], value)
+		}
+	}
+	return g.resumed || len(next.Payload) > 0 && reflect.DeepEqual(old.Payload, next.Payload)
 }
 
 // sameVector allows for what the server does to a dense vector.

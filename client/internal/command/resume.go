@@ -3,11 +3,11 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/barrier"
-	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
 // lostRows describes why a collection cannot have the rows that an earlier load acknowledged, for example because it
@@ -15,18 +15,23 @@ import (
 // and the last row.
 func lostRows(ctx context.Context, to *destination, rows *source, skip int) (string, error) {
 	db, c := to.db, to.c
-	first, err := idAt(rows, 0)
+	first, err := rowAt(rows, 0)
 	if err != nil {
 		return "", err
 	}
-	last, err := idAt(rows, skip-1)
+	last, err := rowAt(rows, skip-1)
 	if err != nil {
 		return "", err
 	}
 	lost := func() (string, error) {
-		for _, id := range []vector.ID{first, last} {
-			if points, err := c.Get(ctx, id); err != nil || len(points) == 0 {
-				return fmt.Sprintf("does not have point %s, which was loaded", id), err
+		for _, row := range []document{first, last} {
+			if !hasShardKeys(to.info.Raw) {
+				row.shardKey = nil
+			} else if keys, err := to.shardKeys(ctx); err == nil && !slices.Contains(keys, row.shardKey) {
+				return fmt.Sprintf("does not have the shard key %v, which was loaded", row.shardKey), nil
+			}
+			if points, err := ofShardKey(c, row.shardKey).Get(ctx, row.ID); err != nil || len(points) == 0 {
+				return fmt.Sprintf("does not have point %s, which was loaded", row.ID), err
 			}
 		}
 		return "", nil
@@ -45,10 +50,9 @@ func lostRows(ctx context.Context, to *destination, rows *source, skip int) (str
 	return lost()
 }
 
-// idAt returns the id of a row.
-func idAt(rows *source, at int) (vector.ID, error) {
+func rowAt(rows *source, at int) (document, error) {
 	for row, err := range rows.from(at) {
-		return row.ID, err
+		return row, err
 	}
-	return vector.ID{}, fmt.Errorf("the file has only %d rows", at)
+	return document{}, fmt.Errorf("the file has only %d rows", at)
 }

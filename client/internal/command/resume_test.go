@@ -278,5 +278,5 @@ func TestDuplicatesAreSentInOrder(t *testing.T) {
 
 	numbers := filepath.Join(t.TempDir(), "rows.fbin")
 	writeFBin(t, numbers, randomVectors(2, 2))
-	assert.Equal(t, 2, d.stats("load", numbers, "--collection", "c").Streams)
+	assert.Equal(t, 2, d.stats("load", numbers, "--collection", "other").Streams)
 }

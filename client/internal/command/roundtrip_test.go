@@ -53,7 +53,7 @@ var vectorKinds = []struct {
 	{`"vectors": {"a": {"size": 2, "distance": "Dot", "datatype": "float16"}}, "sparse_vectors": {"s": {"modifier": "idf"}, "e": {}}`,
 		[]string{`"a": [N.1, N]`, `"s": {"indices": [N, 4294967295], "values": [0.1, N]}`, `"e": {"indices": [], "values": []}`}},
 	{`"vectors": {"a": {"size": 1, "distance": "Manhattan", "datatype": "uint8"}, "b": {"size": 2, "distance": "Euclid", "on_disk": true}}`, []string{`"a": [N]`, `"b": [1e-N, N]`}},
-	{`"vectors": {"size": 1, "distance": "Dot", "multivector_config": {"comparator": "max_sim"}}`, []string{`"": [[N], [0.5]]`}},
+	{`"vectors": {"size": 1, "distance": "Dot", "multivector_config": {"comparator": "max_sim"}}`, []string{`"": [[N], [0.5], [1]]`}},
 	{`"sparse_vectors": {"s": {}}`, []string{`"s": {"indices": [N], "values": [1]}`}},
 }
 
@@ -90,6 +90,7 @@ func (s realServer) dump(name string, keys ...string) []any {
 // TestExportAndLoadGiveTheSameCollection: for random collections under a tight strict mode, so do JSON lines, Parquet and copy.
 func TestExportAndLoadGiveTheSameCollection(t *testing.T) {
 	s, seeds := startServer(t, "QDRANT__STORAGE__OPTIMIZERS__DEFAULT_SEGMENT_NUMBER=1"), 4*len(vectorKinds)
+	s.env = map[string]string{"QDRANT_PROFILE": "production"}
 	if testing.Short() {
 		seeds = len(vectorKinds)
 	}
@@ -157,6 +158,11 @@ func TestALoadReplacesNothingUnasked(t *testing.T) {
 	assert.Contains(t, s.line("export two a.jsonl --vector-name a"), `the vectors ["b"] are left out`)
 	s.refuses("export two a.jsonl --payload titel", "no point has the field titel")
 	assert.Contains(t, s.line("load a.jsonl --collection one"), "loaded 1 rows", "the failed export has left the file")
+	s.refuses("load a.jsonl --collection one --vector-column typo", `names the column "vector"`)
+	writeText(t, "a.jsonl", `{"id": 5, "vector": [1]}`+"\n"+`{"id": 1, "$qdrant": {}}`)
+	s.refuses("load a.jsonl --collection one", `point 1 has the vector "a"`)
+	s.line("export two both.jsonl")
+	s.refuses("load both.jsonl --collection two --vector-name b --update", "--vector-name")
 	s.refuses("copy one two", `has the vector "b"`)
 	s.refuses("copy two one", `no dense vector "b"`)
 	s.line("load a.csv --collection two --vector-name a --overwrite")
@@ -166,6 +172,14 @@ func TestALoadReplacesNothingUnasked(t *testing.T) {
 	assert.Contains(t, s.line("load - --collection piped --shard-key eu"), "has 6 points")
 	assert.Contains(t, s.line("export piped -"), `"shard_key":"eu"`)
 	assert.NoFileExists(t, "-")
+
+	// The rows of a deleted shard key are loaded again, although another key has their ids.
+	writeText(t, "us.csv", "id,vector\n1,[1 2]\n2,[1]")
+	s.refuses("load us.csv --collection piped --shard-key us", "1 rows are loaded")
+	s.refuses("load us.csv --collection piped --shard-key us --update", "belongs to another load")
+	s.rest("POST", "/collections/piped/shards/delete", `{"shard_key": "us"}`)
+	writeText(t, "us.csv", "id,vector\n1,[1 2]\n2,[1 3]")
+	assert.Contains(t, s.line("load us.csv --collection piped --shard-key us --continue"), "has 8 points")
 }
 
 // The files of testdata/export-v1 are stored formats: rows, settings, the record of a model, and an unfinished export.

@@ -29,6 +29,23 @@ type settingsFile struct {
 	path string
 }
 
+// readAllSettings returns the first settings of some files, and refuses exports of different vectors.
+func readAllSettings(given string, paths []string) (first *settingsFile, err error) {
+	vectors := func(f *settingsFile) [4]string {
+		return [4]string{f.IDColumn, f.VectorColumn, f.VectorName, f.model(f.VectorName)}
+	}
+	for _, path := range paths {
+		f, err := readSettings(given, path)
+		if err != nil {
+			return nil, err
+		}
+		if first = cmp.Or(first, f); f != nil && vectors(f) != vectors(first) {
+			return nil, fmt.Errorf("%s and %s have other columns, vectors or models; load their exports one at a time", first.path, f.path)
+		}
+	}
+	return first, nil
+}
+
 // readSettings reads the file of --settings, or else that beside an export. It returns nil if there is none.
 func readSettings(given, export string) (*settingsFile, error) {
 	if given == "none" {

@@ -2,14 +2,12 @@ package command
 
 import (
 	"cmp"
-	_ "embed"
 	"fmt"
 	"io"
 	"math"
 	"strconv"
 	"strings"
 	"text/tabwriter"
-	"text/template"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -37,9 +35,6 @@ var quantizations = []commandline.Choice[sizing.Quantization]{
 
 // chartPeers is the maximum of the chart's value replicas.
 const chartPeers = 100
-
-//go:embed size_values.tpl
-var valuesTemplate string
 
 func sizeCommand(p Process) *cobra.Command {
 	o := &sizeOptions{}
@@ -83,10 +78,7 @@ func (o *sizeOptions) run(out io.Writer, flags *pflag.FlagSet) error {
 	}
 	var given []string
 	flags.Visit(func(f *pflag.Flag) { given = append(given, "--"+f.Name, f.Value.String()) })
-	return template.Must(template.New("values").Parse(valuesTemplate)).Execute(out, map[string]any{
-		"Flags": strings.Join(given, " "), "Collection": o.collection, "Plan": plans[0], "MaxPeers": min(2*plans[0].Peers, chartPeers),
-		"Points": count(int64(o.collection.Points)), "Memory": size(plans[0].Memory), "Disk": size(plans[0].Disk),
-	})
+	return writeValues(out, o.collection, plans[0], strings.Join(given, " "))
 }
 
 func (o *sizeOptions) plans() (plans []sized, err error) {

@@ -75,6 +75,9 @@ func (f *csvFile) scanRows() error {
 		}
 		for _, column := range record {
 			c, filled := column.value.(cell)
+			if f.delimiter == '\t' && strings.Contains(c.text, "\n") && strings.Count(c.text, "\t") == strings.Count(c.text, "\n")*(len(f.names)-1) {
+				return fmt.Errorf("line %d: a quotation mark is either text, or joins several complete rows into one cell; save the file with commas", r.line())
+			}
 			if valid := utf8.ValidString(column.name) && utf8.ValidString(c.text); !valid && multibyte {
 				return fmt.Errorf("line %d is not UTF-8, but earlier lines are; save the file in one encoding", r.line())
 			} else if !valid {

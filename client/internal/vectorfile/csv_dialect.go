@@ -33,7 +33,10 @@ func newCSVReader(from io.Reader, delimiter rune) *csv.Reader {
 // findDialect takes as the header the first line with the most of the columns that are looked for. If no line has any, it is the
 // widest before the first vector.
 func findDialect(head string, o Options) (best dialect, err error) {
-	wanted := []string{cmp.Or(o.IDColumn, "id"), cmp.Or(o.VectorColumn, "vector"), o.TextColumn}
+	wanted := []string{cmp.Or(o.TextColumn, o.VectorColumn, "vector")}
+	if !o.Number {
+		wanted = append(wanted, cmp.Or(o.IDColumn, "id"))
+	}
 	var at dialect
 	most, widest := 0, 0
 	for line := range strings.Lines(head) {

@@ -67,15 +67,16 @@ func TestTheSameRowsAsPeopleSaveThem(t *testing.T) {
 
 func TestRefusalsNameTheRemedy(t *testing.T) {
 	for content, want := range map[string]string{
-		"1,\"[1,2]\"\n":             "add a first line",
-		"id,vector\n1,[1,2]\n":      "line 2 has 3 cells, and the header 2; quote",
-		"id,a,b\n1,[1],[2]\n":       "each of the columns a, b can be the vector; name one with --vector-column",
-		"id,text\n1,word\n":         "or a text with --embed",
-		"key,vector\n1,[1]\n":       "--id-column",
-		"id,vector\nx,[1]\n":        "--name-ids",
-		"id,vector\n1,[1 ... 2]\n":  "tolist()",
-		"id,vector\n1,[nan]\n":      "is NaN",
-		"id,vector\n1,\"[1,,2]\"\n": "number 1 of the vector",
+		"1,\"[1,2]\"\n":        "add a first line",
+		"id,vector\n1,[1,2]\n": "line 2 has 3 cells, and the header 2; quote",
+		"id,a,b\n1,[1],[2]\n":  "each of the columns a, b can be the vector; name one with --vector-column",
+		"id\tvector\tt\n1\t[1]\t\"open\n2\t[2]\t5 inch\"\n": "joins several complete rows",
+		"id,text\n1,word\n":                                   "or a text with --embed",
+		"key,vector\n1,[1]\n":                                 "--id-column",
+		"id,vector\nx,[1]\n":                                  "--name-ids",
+		"id,vector\n1,[1 ... 2]\n":                            "tolist()",
+		"id,vector\n1,[nan]\n":                                "is NaN",
+		"id,vector\n1,\"[1,,2]\"\n":                           "number 1 of the vector",
 		"id,vector,t\n1,[1],\"" + strings.Repeat("a\n", 9000): "longer than the limit",
 		`[{"id":1,"vector":[1]}`:                              "cut short",
 		`[{"id":1,"vector":[1]}][]`:                           "keep one array",
@@ -177,6 +178,23 @@ func TestAFolderOfShards(t *testing.T) {
 	}
 	_, err = OpenSet(folder, paths, nil, Options{Number: true, Payload: []string{"zip", "year", "titel"}})
 	assert.ErrorContains(t, err, "--payload: there is no column titel in")
+
+	t.Chdir(folder[0])
+	for _, name := range []string{"10.npy", "2.npy", "3.npy.partial"} {
+		require.NoError(t, os.WriteFile(name, nil, 0o600))
+	}
+	paths, err = Expand([]string{"10.npy", "2.npy"}, t.Logf)
+	require.NoError(t, err)
+	assert.Equal(t, []string{"2.npy", "10.npy"}, paths, "as a shell expands *.npy")
+	_, err = Expand(folder, t.Logf)
+	assert.ErrorContains(t, err, "unfinished export")
+}
+
+func TestCSVChangesNoValue(t *testing.T) {
+	rows, err := readUnnamed(t, "kind;lang;text;hash;price\ntext;id;Halo;9007199254740993;1.200\ntext;de;Hallo;NaN;950\n", Options{Number: true, TextColumn: "text"})
+	require.NoError(t, err)
+	require.Len(t, rows, 2)
+	assert.Equal(t, map[string]any{"kind": "text", "lang": "id", "text": "Halo", "hash": int64(9007199254740993), "price": "1.200"}, rows[0].Payload)
 }
 
 func TestParquetIsWrittenAsItGrows(t *testing.T) {

@@ -97,8 +97,10 @@ func (l *layout) choose(names []string) (err error) {
 		return missing(o.TextColumn, "name one of them with --embed")
 	}
 	wanted := cmp.Or(o.VectorColumn, "vector")
-	if l.points || slices.Contains(names, extrasColumn) { // such a row may have no vector
-		l.vector = wanted
+	if _, fixed := l.table.header(); l.points || fixed == nil && slices.Contains(names, extrasColumn) { // such a row may have no vector
+		if l.vector = wanted; !slices.Contains(names, wanted) {
+			o.Note("the first row has no column %s; if the export has named it otherwise, set --vector-column", wanted)
+		}
 		return nil
 	}
 	if l.vector = find(names, wanted); l.vector != "" || l.text != "" && o.VectorColumn == "" {

@@ -3,6 +3,7 @@ package vectorfile
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
@@ -39,7 +40,7 @@ func TestParquetPagesLargerThanTheyClaim(t *testing.T) {
 func understate(t *testing.T, content []byte, claim int32) {
 	p, err := openParquet(bytes.NewReader(content), int64(len(content)))
 	require.NoError(t, err)
-	meta := p.file.Metadata().RowGroups[0].Columns[p.vector.leaf.Index()].MetaData
+	meta := p.file.Metadata().RowGroups[0].Columns[p.nodes[slices.Index(p.names, "vector")].leaves[0].leaf.Index()].MetaData
 	header, length, err := p.pageHeader(meta.DataPageOffset, meta.TotalCompressedSize)
 	require.NoError(t, err)
 	require.Greater(t, header.UncompressedPageSize, 2*claim)
@@ -99,7 +100,8 @@ func TestParquetColumnsThatAreNotWanted(t *testing.T) {
 	content := parquetOf(t, vectors(10, 3))
 	p, err := openParquet(bytes.NewReader(content), int64(len(content)))
 	require.NoError(t, err)
-	for _, c := range p.payload {
+	for _, name := range []string{"title", "views", "tags"} {
+		c := p.nodes[slices.Index(p.names, name)].leaves[0]
 		clear(content[p.file.Metadata().RowGroups[0].Columns[c.leaf.Index()].MetaData.DataPageOffset:][:20])
 	}
 	s := sample{"rows.parquet", Parquet, content, true}

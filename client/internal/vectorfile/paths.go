@@ -1,6 +1,7 @@
 package vectorfile
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"os"
@@ -13,8 +14,11 @@ import (
 // SettingsSuffix ends the name of the file with the collection's settings beside an export.
 const SettingsSuffix = ".collection.json"
 
+// PartialSuffix ends the name of an export until it is complete.
+const PartialSuffix = ".partial"
+
 // notData matches what lies beside the data of Spark, of Hugging Face, and of our own loads and exports.
-var notData = regexp.MustCompile(`(?i)^[._]|^(readme|license|notice)(\.txt)?$|^dataset_(infos?|dict)\.json$|^cache-.*\.arrow$|\.(md|crc|py|lock|partial|progress(\.new|\.embeddings)?|collection\.json)$`)
+var notData = regexp.MustCompile(`(?i)^\.|^_[^=]*$|^(readme|license|notice)(\.txt)?$|^dataset_(infos?|dict)\.json$|^cache-.*\.arrow$|\.(md|crc|py|lock|partial|progress(\.new|\.embeddings)?|collection\.json)$`)
 
 // Expand returns the files that arguments name: files, "-", glob patterns and folders. Files of a pattern or a folder are in
 // natural order, so that part_10 follows part_9.
@@ -29,19 +33,38 @@ func Expand(arguments []string, note func(format string, args ...any)) (paths []
 		var found []string
 		for _, match := range matches {
 			// The shell has expanded a pattern if there are several arguments.
-			if info, err := os.Stat(match); err == nil && !info.IsDir() && len(arguments)+len(matches) > 2 && isBesideData(match) {
-				note("leaving out %s, which by its name is no data", match)
-			} else if found, err = appendFiles(found, match); err != nil {
+			if info, _ := os.Stat(match); info != nil && !info.IsDir() && len(arguments)+len(matches) > 2 && isBesideData(match) {
+				err = leaveOut(match, note)
+			} else {
+				found, err = appendFiles(found, match, note)
+			}
+			if err != nil {
 				return nil, err
 			}
 		}
-		slices.SortFunc(found, func(a, b string) int { return strings.Compare(padNumbers(a)+a, padNumbers(b)+b) })
+		slices.SortFunc(found, naturalOrder)
 		paths = append(paths, found...)
 	}
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("%s has no files with data", strings.Join(arguments, ", "))
 	}
+	// A shell puts part_10 before part_2.
+	alike := !slices.ContainsFunc(paths, func(path string) bool { return !slices.Equal(digits.Split(path, -1), digits.Split(paths[0], -1)) })
+	if alike && slices.ContainsFunc(paths, func(path string) bool { return len(path) != len(paths[0]) }) {
+		slices.SortFunc(paths, naturalOrder)
+	}
 	return paths, nil
+}
+
+// leaveOut refuses the rows of an unfinished export, and reports a file that has the extension of data.
+func leaveOut(path string, note func(format string, args ...any)) error {
+	if strings.HasSuffix(path, PartialSuffix) {
+		return fmt.Errorf("%s is an unfinished export; run its vector export again, or delete it", path)
+	}
+	if _, err := FormatOf(path); err == nil && !strings.HasSuffix(path, SettingsSuffix) {
+		note("leaving out %s, which by its name is no data", path)
+	}
+	return nil
 }
 
 func isBesideData(path string) bool {
@@ -52,7 +75,7 @@ func isBesideData(path string) bool {
 	return notData.MatchString(filepath.Base(path))
 }
 
-func appendFiles(paths []string, path string) ([]string, error) {
+func appendFiles(paths []string, path string, note func(format string, args ...any)) ([]string, error) {
 	if info, err := os.Stat(path); path == "-" || err == nil && !info.IsDir() {
 		return append(paths, path), nil
 	}
@@ -65,13 +88,19 @@ func appendFiles(paths []string, path string) ([]string, error) {
 			return nil, fmt.Errorf("%s is a Delta table, whose files include deleted rows; write it as plain Parquet", path)
 		}
 		if inner := filepath.Join(path, entry.Name()); err == nil && !isBesideData(inner) {
-			paths, err = appendFiles(paths, inner)
+			paths, err = appendFiles(paths, inner, note)
+		} else if err == nil {
+			err = leaveOut(inner, note)
 		}
 	}
 	return paths, err
 }
 
 var digits = regexp.MustCompile(`\d+`)
+
+func naturalOrder(a, b string) int {
+	return cmp.Or(cmp.Compare(padNumbers(a), padNumbers(b)), cmp.Compare(a, b))
+}
 
 func padNumbers(path string) string {
 	return digits.ReplaceAllStringFunc(path, func(number string) string { return fmt.Sprintf("%020s", number) })

@@ -91,7 +91,7 @@ func payloadOf(value any, changed func(string)) (_ any, err error) {
 	case json.RawMessage:
 		return jsonvalue.Parse(x)
 	case cell:
-		return payloadOf(x.value(), changed)
+		return payloadOf(x.value(changed), changed)
 	case uint64:
 		if x > math.MaxInt64 {
 			return nil, fmt.Errorf("%d does not fit into a signed 64-bit integer, the largest integer of a payload", x)

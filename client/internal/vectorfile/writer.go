@@ -83,12 +83,7 @@ func (o Options) forWriting() Options {
 // split returns the id of a row, the payload fields that have columns, and all else but its Vector.
 func (o Options) split(row Row, fits func(name string, value any) bool) (id any, columns map[string]any, more extras) {
 	id, columns = idOf(row.ID), make(map[string]any, len(row.Payload)+2)
-	more = extras{Vectors: maps.Clone(row.Vectors), ShardKey: row.ShardKey, Payload: map[string]any{}}
-	for name, v := range more.Vectors {
-		if sparse, is := v.(vector.Sparse); is && sparse.Values == nil {
-			more.Vectors[name] = vector.Sparse{Indices: []uint32{}, Values: []float32{}} // instead of null
-		}
-	}
+	more = extras{Vectors: row.Vectors, ShardKey: row.ShardKey, Payload: map[string]any{}}
 	for name, value := range row.Payload {
 		if text, _ := value.(string); name == o.IDColumn && o.NameIDs {
 			if derived, named, _ := textID(text, true); named && derived == row.ID {

@@ -31,7 +31,7 @@ func connect(t *testing.T) *vector.DB {
 const size = 16
 
 func create(t *testing.T, db *vector.DB, name string, distance qdrant.Distance) *vector.Collection[item] {
-	c, err := vector.Open[item](t.Context(), db, name, vector.IndexFrom(1), vector.RawSetting(func(r *qdrant.CreateCollection) {
+	c, err := vector.Open[item](t.Context(), db, name, vector.IndexFrom(10), vector.Segments(1), vector.RawSetting(func(r *qdrant.CreateCollection) {
 		r.VectorsConfig = qdrant.NewVectorsConfig(&qdrant.VectorParams{Size: size, Distance: distance})
 	}))
 	require.NoError(t, err)

@@ -188,6 +188,10 @@ func putAnyVector(b []byte, x any, size int) ([]byte, error) {
 		}
 		return putMulti(b, x, size, l)
 	case Sparse:
+		// The server stores an empty one, as for a text of stop words, and what was read must be writable. The zero value is a mistake.
+		if x.Indices != nil && emptyVector(x) {
+			return protowire.AppendBytes(protowire.AppendTag(b, numSparse, protowire.BytesType), nil), nil
+		}
 		return putSparse(b, x, l)
 	case *Sparse:
 		if x == nil {
@@ -343,6 +347,9 @@ func (p *plan) getVector(name string, from *qdrant.VectorOutput, v reflect.Value
 		(*into)[name] = rows(x.MultiDense)
 	case *qdrant.VectorOutput_Sparse:
 		(*into)[name] = Sparse{Indices: x.Sparse.GetIndices(), Values: x.Sparse.GetValues()}
+		if len(x.Sparse.GetIndices()) == 0 {
+			(*into)[name] = Sparse{Indices: []uint32{}, Values: []float32{}}
+		}
 	default:
 		return under(faultf("no vector in the answer"), label(name))
 	}

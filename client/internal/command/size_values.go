@@ -1,0 +1,54 @@
+package command
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/sizing"
+)
+
+const valuesFormat = `# %s vectors of %d dimensions. Their replicas take %s of memory and %s of disk, as calculated by
+#   vector size %s
+# Use it on top of values-prod.yaml. It applies to new collections.
+#   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-large.yaml
+replicas: %d
+autoscaling: %s
+
+resources:
+  requests: {memory: %dGi}
+  limits: {memory: %dGi}
+
+collection:
+  replicationFactor: %d
+  shardNumber: %d
+  payloadMemory: cold
+  vectorsMemory: %s
+
+hnsw: {m: %d, efConstruct: 100}
+
+persistence:
+  data: {size: %dGi}
+  snapshots: {size: %dGi}
+`
+
+var quantizationValues = map[string]string{
+	"int8":   "{scalar: {type: int8, quantile: 0.99, always_ram: true}}",
+	"turbo":  "{turbo: {bits: bits4, always_ram: true}}",
+	"binary": "{binary: {always_ram: true}}",
+}
+
+// writeValues writes values for the Helm chart.
+func writeValues(out io.Writer, c sizing.Collection, p sized, flags string) error {
+	autoscaling, vectors := "{enabled: false}", "cached"
+	if p.Peers >= 3 {
+		autoscaling = fmt.Sprintf("{minReplicas: %d, maxReplicas: %d}", p.Peers, min(2*p.Peers, chartPeers))
+	}
+	if quantization := quantizationValues[p.Quantization]; quantization != "" {
+		vectors = "cold\n  # Run `vector tune --save` after the load: searches may need to rescore with the vectors on disk.\n  quantization: " + quantization
+	}
+	_, err := fmt.Fprintf(out, valuesFormat,
+		count(int64(c.Points)), c.Dimensions, size(p.Memory), size(p.Disk), flags,
+		p.Peers, autoscaling, p.PeerMemory, p.PeerMemory,
+		c.Copies, p.Shards, vectors, c.M, p.PeerDisk, p.PeerSnapshots)
+	return err
+}
