@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -67,6 +68,9 @@ func numberID(first uint64, row int64) (vector.ID, error) {
 	return vector.Num(first + uint64(row)), nil
 }
 
+// wholeFloat is how pandas writes the integers of a column that had a gap. With more digits, they may be rounded.
+var wholeFloat = regexp.MustCompile(`^\d{1,15}\.0$`)
+
 // textID reads an id that a file has as text. named says that the id was made of the text.
 func textID(text string, names bool) (id vector.ID, named bool, err error) {
 	id, err = vector.ParseID(text)
@@ -77,6 +81,8 @@ func textID(text string, names bool) (id vector.ID, named bool, err error) {
 		return vector.ID{}, false, errors.New("the id is empty")
 	case names:
 		return vector.NameID(text), true, nil
+	case wholeFloat.MatchString(text):
+		return textID(text[:len(text)-2], false)
 	case len(text) > 64:
 		text = text[:64] + "…"
 	}

@@ -52,6 +52,7 @@ func TestTheSameRowsAsPeopleSaveThem(t *testing.T) {
 		"a spreadsheet":   "\uFEFFsep=;\r\nProducts, \"all\";;;\r\n;;;\r\nID;Vector;TEXT;Zip ;Price;Sold;\r\n1;[1.5, 2];é;01234;2,5;TRUE;\r\n;;;;\r\n\r\n2;[3, -4];7;12345;3\r\n",
 		"PostgreSQL":      "id\tembedding\ttext\tzip\tprice\tsold\n1\t{1.5,2}\té\t01234\t2.5\ttrue\n2\t[3,-4]\t7\t12345\t3\t\\N",
 		"NumPy":           strings.NewReplacer("[1.5,2]", "[ 1.5\n 2. ]", "[3,-4]", "[np.float32(3.0), np.float32(-4.0)]").Replace(clean),
+		"ids as floats":   strings.Replace(clean, "\n2,", "\n2.0,", 1),
 		"Macintosh":       strings.ReplaceAll(clean, "\n", "\r"),
 		"Windows-1252":    encoded(t, charmap.Windows1252, clean),
 		"UTF-16":          encoded(t, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), clean),

@@ -29,6 +29,10 @@ func idOfValue(value any, names bool) (id vector.ID, name string, err error) {
 			return id, "", fmt.Errorf("%d is negative", x)
 		}
 		return vector.Num(uint64(x)), "", nil
+	case float64:
+		if x == math.Trunc(x) && math.Abs(x) < 1<<53 {
+			return idOfValue(int64(x), false)
+		}
 	case cell:
 		return idOfValue(strings.TrimSpace(x.text), names)
 	case string:
