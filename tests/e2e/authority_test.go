@@ -104,7 +104,7 @@ func (d *deployment) runCertManager(t *testing.T, issuers ...string) {
 	own("Issuer", "self", "{selfSigned: {}}")
 	for _, name := range issuers {
 		// All have one subject, as after cert-manager has replaced the key of an authority.
-		own("Certificate", name, "{isCA: true, commonName: authority, secretName: "+name+", issuerRef: {name: self}}")
+		own("Certificate", name, "{isCA: true, duration: 8760h, commonName: authority, secretName: "+name+", issuerRef: {name: self}}")
 		own("Issuer", name, "{ca: {secretName: "+name+"}}")
 	}
 
