@@ -80,7 +80,9 @@ func (p *exported) resume(s *settings, record, path string) error {
 		written = path
 	}
 	switch info, err := os.Stat(written); {
-	case err != nil || info.Size() < before.At.Bytes:
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("continuing an earlier export: %w; --restart starts over", err)
+	case info == nil || info.Size() < before.At.Bytes:
 		s.note("%s does not have the rows of the earlier export: starting over", written)
 		return nil
 	case !slices.Equal(before.Subject.Vectors, p.Subject.Vectors) || !reflect.DeepEqual(before.Subject.ShardKeys, p.Subject.ShardKeys):
