@@ -38,6 +38,9 @@ func variants(t *testing.T) map[string]variant {
 	all["values-prod"] = variant{options: all["values-prod"].options, values: `
 storageClass: {name: NAMESPACE}
 persistence: {data: {storageClass: NAMESPACE}, snapshots: {storageClass: NAMESPACE}, audit: {enabled: true, storageClass: NAMESPACE}}`}
+	for _, name := range []string{"values-hardened", "values-large"} {
+		all[name] = variant{options: all[name].options, values: all["values-prod"].values}
+	}
 
 	inputs, err := filepath.Glob(filepath.Join(chart.Root(), "tests", "render", "testdata", "*.in.yaml"))
 	require.NoError(t, err)
