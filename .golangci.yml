@@ -32,7 +32,7 @@ linters:
           list-mode: lax
           files:
             - "**/cmd/shepherd/*.go"
-            - "**/internal/{shepherd,clusterapi}/**"
+            - "**/internal/{shepherd,clusterapi,standby}/**"
             - "!**/internal/shepherd/shepherdtest/**"
             - "!**/tests/**"
             - "!$test"

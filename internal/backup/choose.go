@@ -92,7 +92,7 @@ const comparing clusterapi.PeerID = 1
 
 // lasting reports whether a read of ids has already waited for its error to pass.
 func lasting(err error) bool {
-	return errors.Is(err, compare.ErrBehind) || hasStatus(err, http.StatusTooManyRequests, http.StatusBadRequest)
+	return errors.Is(err, compare.ErrBehind) || clusterapi.HasStatus(err, http.StatusTooManyRequests, http.StatusBadRequest)
 }
 
 func (t *taker) best(candidates []candidate, failures map[clusterapi.PeerID]int) candidate {

@@ -39,6 +39,7 @@ type members struct {
 	// size counts all peers. single is true for a server without cluster mode.
 	size   int
 	single bool
+	commit uint64
 }
 
 // ask calls all clients at the same time, and returns the answers that came.
@@ -106,7 +107,7 @@ func (c Cluster) members(ctx context.Context) (members, error) {
 		// A leader that is cut off still names itself, so a majority has to.
 		for client, view := range views {
 			if m.single && client == leader || view.Raft.Leader == own.PeerID && view.Consensus.Working() {
-				m.clients[view.PeerID] = client
+				m.clients[view.PeerID], m.commit = client, max(m.commit, view.Raft.Commit)
 			}
 		}
 		if m.leader = m.clients[own.PeerID]; m.leader != nil && 2*len(m.clients) > m.size {
@@ -114,6 +115,21 @@ func (c Cluster) members(ctx context.Context) (members, error) {
 		}
 	}
 	return members{}, errors.Join(errors.New("no majority of the peers answers and follows one leader"), err)
+}
+
+// Majority has the peers that answer and follow one leader.
+type Majority struct {
+	Peers  map[clusterapi.PeerID]*clusterapi.Client
+	Leader *clusterapi.Client
+	// Size counts all peers. Commit is the latest raft commit among them.
+	Size   int
+	Commit uint64
+}
+
+// Majority fails if there is none.
+func (c Cluster) Majority(ctx context.Context) (Majority, error) {
+	m, err := c.members(ctx)
+	return Majority{Peers: m.clients, Leader: m.leader, Size: m.size, Commit: m.commit}, err
 }
 
 // oneCluster refuses servers that have no peer in common. Each step could otherwise ask another cluster, and miss collections.
@@ -176,7 +192,7 @@ func (c Cluster) replicas(ctx context.Context, collection string, shard clustera
 	}
 	views, err := ask(ctx, m.all(), func(client *clusterapi.Client, ctx context.Context) (clusterapi.CollectionCluster, error) {
 		view, err := client.CollectionCluster(ctx, collection)
-		if hasStatus(err, http.StatusNotFound) {
+		if clusterapi.HasStatus(err, http.StatusNotFound) {
 			return view, nil
 		}
 		return view, err
@@ -209,11 +225,6 @@ func (c Cluster) replicas(ctx context.Context, collection string, shard clustera
 	return r, nil
 }
 
-func hasStatus(err error, statuses ...int) bool {
-	answer, is := errors.AsType[*clusterapi.Error](err)
-	return is && slices.Contains(statuses, answer.Status)
-}
-
 // refusal is an error that a repeat does not cure.
 type refusal struct{ error }
 
@@ -232,7 +243,7 @@ func (c Cluster) retry(ctx context.Context, step func() error) error {
 		}
 		over := c.Patience == 0 || attempt >= 4 && time.Since(first) >= c.Patience
 		_, refused := errors.AsType[refusal](err)
-		if err == nil || refused || hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusUnprocessableEntity) || over {
+		if err == nil || refused || clusterapi.HasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusUnprocessableEntity) || over {
 			return err
 		}
 		select {

@@ -141,7 +141,7 @@ func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task t
 		return counts, err
 	}
 	status, err := task.status(ctx, peer)
-	idle := err == nil && status.Queue.IdleSince(from.status.Queue)
+	idle := err == nil && !task.source.followed && status.Queue.IdleSince(from.status.Queue)
 	switch counts.Written = !idle; {
 	case from.points < 0:
 	case idle && from.status.Queue.Deferred == 0:

@@ -28,15 +28,15 @@ func with(o object, field string, value any) map[string]any {
 	return changed
 }
 
-// leastFullScan is the lowest full_scan_threshold that a request may have (config_diff.rs). A collection can inherit a
+// LeastFullScan is the lowest full_scan_threshold that a request may have (config_diff.rs). A collection can inherit a
 // lower one from the configuration of its server.
-const leastFullScan = 10
+const LeastFullScan = 10
 
 // creatable returns a collection whose settings a request can ask for.
 func creatable(c catalog.Collection) catalog.Collection {
 	hnsw := c.Config.Child("hnsw_config")
-	if n, err := strconv.Atoi(fmt.Sprint(hnsw["full_scan_threshold"])); err == nil && n < leastFullScan {
-		c.Config = with(c.Config, "hnsw_config", with(hnsw, "full_scan_threshold", leastFullScan))
+	if n, err := strconv.Atoi(fmt.Sprint(hnsw["full_scan_threshold"])); err == nil && n < LeastFullScan {
+		c.Config = with(c.Config, "hnsw_config", with(hnsw, "full_scan_threshold", LeastFullScan))
 	}
 	return c
 }
@@ -58,9 +58,9 @@ func withFactor(c catalog.Collection, factor int) catalog.Collection {
 	return c
 }
 
-// creation returns the request that creates a collection. It turns off what would hide points from the checks of a
+// Creation returns the request that creates a collection. It turns off what would hide points from the checks of a
 // restore; completion turns it on again.
-func creation(config object) object {
+func Creation(config object) object {
 	request := object(with(config, "strict_mode_config", with(config.Child("strict_mode_config"), "enabled", false)))
 	delete(request, "params")
 	maps.Copy(request, config.Child("params"))
@@ -126,8 +126,8 @@ type keyStep struct {
 	placeholder bool
 }
 
-// maxPlaceholder bounds the shards of a placeholder, each of which has files and threads.
-const maxPlaceholder = 16
+// MaxPlaceholder bounds the shards of a placeholder, each of which has files and threads.
+const MaxPlaceholder = 16
 
 // layout returns the steps that create the shard keys of a collection, and the id that each shard gets.
 //
@@ -155,7 +155,7 @@ func layout(c catalog.Collection) (steps []keyStep, ids map[clusterapi.ShardID]c
 			return nil, nil, fmt.Errorf("shard key %s of collection %s was resharded, and its ids cannot be created again", first.Key, c.Name)
 		}
 		for len(shards) > 1 && next < first.ID {
-			gap := min(first.ID-next, maxPlaceholder)
+			gap := min(first.ID-next, MaxPlaceholder)
 			steps = append(steps, keyStep{key: fmt.Appendf(nil, `"shepherd-placeholder-%d"`, next), shards: int(gap), replicas: 1, placeholder: true})
 			next += gap
 		}

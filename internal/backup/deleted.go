@@ -21,7 +21,7 @@ func (s source) hidesPoints() bool {
 // optimizing at any moment since has those deletes in its segments. Of any other, the live ids are stored. Where they cannot
 // be read, it waits for the optimizers, unless clients write: then that wait might never end.
 func (t *taker) excludeDeleted(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) error {
-	if !from.status.Optimizing() {
+	if !from.status.Optimizing() || task.source.followed {
 		return nil
 	}
 	if !task.source.hidesPoints() {

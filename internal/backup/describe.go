@@ -14,6 +14,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // source is a collection of the cluster. Its shards have no snapshots yet.
@@ -21,6 +22,8 @@ type source struct {
 	catalog.Collection
 	// uuid tells it from an earlier collection of the same name. A single server has none.
 	uuid string
+	// followed is true on a standby. Its replicas never optimize, and change without a trace in their update queues.
+	followed bool
 	// failure says why it cannot be copied.
 	failure error
 }
@@ -60,6 +63,7 @@ func (c Cluster) describe(ctx context.Context, wanted func(name string) bool) (s
 			s, err = describeCollection(ctx, m, collection, configs[collection.Name])
 			return err
 		})
+		s.followed = protocol.Unfollow(s.Config)
 		if s.Name, s.Aliases, s.failure = collection.Name, byCollection[collection.Name], err; !errors.Is(err, errGone) {
 			sources = append(sources, s)
 		}
@@ -87,7 +91,7 @@ func describeCollection(ctx context.Context, m members, state clusterapi.Collect
 		return s, refuse("it is being resharded: wait until that has ended")
 	}
 	keys, err := m.leader.ShardKeys(ctx, s.Name)
-	if hasStatus(err, http.StatusNotFound) {
+	if clusterapi.HasStatus(err, http.StatusNotFound) {
 		return s, refusal{errGone}
 	}
 	if err != nil {
@@ -115,6 +119,8 @@ func describeCollection(ctx context.Context, m members, state clusterapi.Collect
 	}
 	for _, id := range state.Shards {
 		switch {
+		case config.Child("metadata")[protocol.FollowMark] != nil && config.Child("metadata")[protocol.RecordKey(id)] == nil:
+			return s, refuse("shard %s/%d has not been copied from the primary yet: see shepherd standby status", s.Name, id)
 		case copies[id] <= 0:
 			return s, refuse("shard %s/%d has no replica: restore or delete the collection", s.Name, id)
 		case keyed(s.Collection) && keys[id] == nil: // its key was deleted just now

@@ -39,7 +39,7 @@ func (j Job) identify(ctx context.Context) (identity string, err error) {
 		if identity, stored, err = m.identity(ctx); err != nil || stored {
 			return err
 		}
-		if err = m.leader.SetIdentity(ctx, identity); hasStatus(err, http.StatusForbidden) {
+		if err = m.leader.SetIdentity(ctx, identity); clusterapi.HasStatus(err, http.StatusForbidden) {
 			j.Log.Warn("the identity of the cluster changes with its peers, until one backup has a key that may write: " + err.Error())
 			return nil
 		}

@@ -197,16 +197,16 @@ func (c Cluster) create(ctx context.Context, t Target) error {
 		if err != nil {
 			return err
 		}
-		if _, err := m.leader.CollectionCluster(ctx, t.As); !hasStatus(err, http.StatusNotFound) {
+		if _, err := m.leader.CollectionCluster(ctx, t.As); !clusterapi.HasStatus(err, http.StatusNotFound) {
 			if err := c.discard(ctx, t.As); err != nil {
 				return err
 			}
 		}
 		ctx, cancel := context.WithTimeout(ctx, changeTimeout*time.Duration(1+len(steps)+len(t.Indexes)))
 		defer cancel()
-		request := creation(t.Config)
+		request := Creation(t.Config)
 		request["metadata"] = with(t.Config.Child("metadata"), markField, t.mark.String())
-		if err := m.leader.CreateCollection(ctx, t.As, request); hasStatus(err, http.StatusBadRequest, http.StatusConflict) {
+		if err := m.leader.CreateCollection(ctx, t.As, request); clusterapi.HasStatus(err, http.StatusBadRequest, http.StatusConflict) {
 			return refusal{err}
 		} else if err != nil {
 			return err

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -55,6 +56,12 @@ type Error struct {
 
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %d %s: %s", e.Act, e.Status, http.StatusText(e.Status), e.Message)
+}
+
+// HasStatus reports whether an error is an answer with one of the statuses.
+func HasStatus(err error, statuses ...int) bool {
+	answer, is := errors.AsType[*Error](err)
+	return is && slices.Contains(statuses, answer.Status)
 }
 
 // noMessage is the message of an answer without a body.

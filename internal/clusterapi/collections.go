@@ -8,6 +8,7 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
+	"net/url"
 	"slices"
 
 	jsonv2 "github.com/go-json-experiment/json"
@@ -122,6 +123,27 @@ func (c *Client) CreateIndex(ctx context.Context, collection, field string, sche
 	return err
 }
 
+// DeleteIndex deletes a payload index, and waits for it.
+func (c *Client) DeleteIndex(ctx context.Context, collection, field string) error {
+	act := fmt.Sprintf("deleting the index of field %s of collection %s", field, collection)
+	_, err := c.call(ctx, act, http.MethodDelete, collectionPath(collection, "index", url.PathEscape(field))+"?wait=true", nil)
+	return err
+}
+
+// CreateVector adds a named vector, and waits for it.
+func (c *Client) CreateVector(ctx context.Context, collection, name string, schema Object) error {
+	act := fmt.Sprintf("creating vector %s of collection %s", name, collection)
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "vectors", url.PathEscape(name))+"?wait=true", schema)
+	return err
+}
+
+// DeleteVector removes a named vector from all points, and waits for it.
+func (c *Client) DeleteVector(ctx context.Context, collection, name string) error {
+	act := fmt.Sprintf("deleting vector %s of collection %s", name, collection)
+	_, err := c.call(ctx, act, http.MethodDelete, collectionPath(collection, "vectors", url.PathEscape(name))+"?wait=true", nil)
+	return err
+}
+
 // ShardKeys returns the key of each shard that has one. The keys are JSON, because 7 and "7" are different keys.
 func (c *Client) ShardKeys(ctx context.Context, collection string) (map[ShardID]json.RawMessage, error) {
 	type shard struct {
@@ -179,6 +201,13 @@ func (c *Client) SetAliases(ctx context.Context, aliases map[string]string) erro
 		actions = append(actions, Object{"create_alias": alias{name, collection}})
 	}
 	_, err := c.call(ctx, "setting aliases", http.MethodPost, "/collections/aliases"+patiently, Object{"actions": actions})
+	return err
+}
+
+// DeleteAlias deletes an alias.
+func (c *Client) DeleteAlias(ctx context.Context, name string) error {
+	actions := []Object{{"delete_alias": Object{"alias_name": name}}}
+	_, err := c.call(ctx, "deleting alias "+name, http.MethodPost, "/collections/aliases"+patiently, Object{"actions": actions})
 	return err
 }
 

@@ -9,8 +9,8 @@ import (
 	"net/url"
 )
 
-// template is the name of the collection that CreateEmptyReplica creates and deletes.
-const template = "shepherd-empty-shard"
+// TemplateCollection is the name of the collection that CreateEmptyReplica creates and deletes.
+const TemplateCollection = "shepherd-empty-shard"
 
 // CreateEmptyReplica gives this peer an empty replica of a shard that no peer can send. The replica is Dead. The server
 // has no call for that, but it accepts a snapshot of a shard that it does not have: that of another collection with the
@@ -27,22 +27,22 @@ func (c *Client) CreateEmptyReplica(ctx context.Context, collection string, shar
 	}
 	// An earlier attempt may have been interrupted. With a copy on every peer, one is on this peer.
 	settings["shard_number"], settings["replication_factor"] = 1, max(1, len(cluster.Peers))
-	if err := c.DeleteCollection(ctx, template); err != nil {
+	if err := c.DeleteCollection(ctx, TemplateCollection); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	if _, err := c.call(ctx, act, http.MethodPut, collectionPath(template), settings); err != nil {
+	if _, err := c.call(ctx, act, http.MethodPut, collectionPath(TemplateCollection), settings); err != nil {
 		return err
 	}
 	defer func() {
 		clean, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 		defer cancel()
-		err = errors.Join(err, c.DeleteCollection(clean, template))
+		err = errors.Join(err, c.DeleteCollection(clean, TemplateCollection))
 	}()
-	name, err := c.SnapshotShard(ctx, template, 0)
+	name, err := c.SnapshotShard(ctx, TemplateCollection, 0)
 	if err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	snapshot, err := c.call(ctx, act, http.MethodGet, snapshotsPath(template, 0, url.PathEscape(name)), nil)
+	snapshot, err := c.call(ctx, act, http.MethodGet, snapshotsPath(TemplateCollection, 0, url.PathEscape(name)), nil)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,11 @@ type ReplicaStatus struct {
 	Status string      `json:"status"`
 	Queue  UpdateQueue `json:"update_queue"`
 	// The estimated sizes, without indexes.
+	Points        int   `json:"num_points"`
 	VectorsBytes  int64 `json:"vectors_size_bytes"`
 	PayloadsBytes int64 `json:"payloads_size_bytes"`
+	// NoOptimizers is true if max_optimization_threads is 0. Only Client.ReplicaStatus sets it.
+	NoOptimizers bool `json:"-"`
 }
 
 // UpdateQueue has the writes that a replica has accepted and that reads do not show yet.
@@ -44,6 +47,9 @@ func (q UpdateQueue) IdleSince(earlier UpdateQueue) bool {
 func (c *Client) ReplicaStatus(ctx context.Context, collection string, shard ShardID) (ReplicaStatus, error) {
 	type shards struct {
 		ID     string `json:"id"`
+		Config struct {
+			Optimizers Object `json:"optimizer_config"`
+		} `json:"config"`
 		Shards []struct {
 			ID    ShardID        `json:"id"`
 			Local *ReplicaStatus `json:"local"`
@@ -53,8 +59,9 @@ func (c *Client) ReplicaStatus(ctx context.Context, collection string, shard Sha
 	act := fmt.Sprintf("reading the status of shard %d of collection %s", shard, collection)
 	err := eachCollection(ctx, c, act, func(one shards) {
 		for _, s := range one.Shards {
-			if one.ID == collection && s.ID == shard {
+			if one.ID == collection && s.ID == shard && s.Local != nil {
 				found = s.Local
+				found.NoOptimizers = fmt.Sprint(one.Config.Optimizers["max_optimization_threads"]) == "0"
 			}
 		}
 	})

@@ -76,7 +76,7 @@ func (s Shard) Compare(ctx context.Context, found func(Difference) error) ([]int
 					counts[i]++
 				}
 			}
-			if slices.ContainsFunc(versions[1:], func(other *clusterapi.Point) bool { return !samePoint(versions[0], other) }) {
+			if slices.ContainsFunc(versions[1:], func(other *clusterapi.Point) bool { return !SamePoint(versions[0], other) }) {
 				suspects[id], bytes = detached(versions), bytes+size(versions)*len(versions)
 			}
 		}
@@ -173,7 +173,7 @@ func (c *comparison) dropChanged(ctx context.Context, suspects slice) error {
 		}
 		for _, id := range page() {
 			switch was := suspects[id]; {
-			case slices.EqualFunc(was, now[id], samePoint):
+			case slices.EqualFunc(was, now[id], SamePoint):
 			// A write by a filter also changes a point that should not be there.
 			case slices.Contains(was, nil) && slices.EqualFunc(was, now[id], func(a, b *clusterapi.Point) bool { return (a == nil) == (b == nil) }):
 				suspects[id] = detached(now[id])

@@ -33,7 +33,7 @@ func TestSamePoint(t *testing.T) {
 	} {
 		var points []*clusterapi.Point
 		require.NoError(t, json.Unmarshal([]byte("[{"+c.a+"}, {"+c.b+"}]"), &points))
-		assert.Equal(t, c.same, samePoint(points[0], points[1]), "%s and %s", c.a, c.b)
+		assert.Equal(t, c.same, SamePoint(points[0], points[1]), "%s and %s", c.a, c.b)
 	}
 }
 

@@ -19,8 +19,8 @@ const (
 	leastFloat16 = 1.0 / (1 << 14)
 )
 
-// samePoint reports whether two replicas hold the same; nil is a point that a replica lacks.
-func samePoint(a, b *clusterapi.Point) bool {
+// SamePoint reports whether two replicas hold the same; nil is a point that a replica lacks.
+func SamePoint(a, b *clusterapi.Point) bool {
 	if a == nil || b == nil {
 		return a == b
 	}

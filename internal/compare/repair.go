@@ -29,7 +29,7 @@ func (r Report) Save(ctx context.Context, cluster Cluster, to io.Writer, right i
 	compared, err := r.Compare(ctx, cluster, func(d Difference) error {
 		line := savedPoint{Version: 1, Collection: r.Collection, Shard: r.Shard, ID: d.ID, Replicas: map[clusterapi.PeerID]*clusterapi.Point{}}
 		for i, version := range d.Versions {
-			if line.Replicas[r.Replicas[i].Peer] = version; !samePoint(version, d.Versions[right]) {
+			if line.Replicas[r.Replicas[i].Peer] = version; !SamePoint(version, d.Versions[right]) {
 				wrong[i] = true
 			}
 		}

@@ -22,8 +22,13 @@ const (
 // CopySnapshot copies the snapshot of a shard, and returns an error unless it is whole. A server that fails ends its
 // stream as if it were complete, and would restore a tar that ends between two entries.
 func CopySnapshot(to io.Writer, from io.Reader) error {
+	return WalkSnapshot(to, from, func(string, io.Reader) error { return nil })
+}
+
+// WalkSnapshot is CopySnapshot, and calls a function with each entry.
+func WalkSnapshot(to io.Writer, from io.Reader, visit func(name string, content io.Reader) error) error {
 	ends := &ends{from: from, to: to}
-	err := checkSnapshot(bufio.NewReaderSize(io.TeeReader(ends, ends), bufferSize))
+	err := checkSnapshot(bufio.NewReaderSize(io.TeeReader(ends, ends), bufferSize), visit)
 	switch {
 	case ends.err != nil:
 		return ends.err
@@ -33,7 +38,7 @@ func CopySnapshot(to io.Writer, from io.Reader) error {
 	return nil
 }
 
-func checkSnapshot(stream io.Reader) error {
+func checkSnapshot(stream io.Reader, visit func(string, io.Reader) error) error {
 	var offset counter
 	entries := tar.NewReader(io.TeeReader(stream, &offset))
 	last, end, folders := "", int64(0), map[string]bool{}
@@ -48,6 +53,9 @@ func checkSnapshot(stream io.Reader) error {
 		last, end = path.Clean(header.Name), int64(offset)+header.Size
 		folder, _, _ := strings.Cut(last, "/")
 		folders[folder] = true
+		if err := visit(last, entries); err != nil {
+			return fmt.Errorf("reading the tar at %q: %w", last, err)
+		}
 	}
 	switch {
 	case last != lastEntry:

@@ -131,7 +131,7 @@ func (a *Applier) pending(ctx context.Context, peer *clusterapi.Client, name str
 	if err != nil {
 		return nil, err
 	}
-	if err := protocol.CheckRestored(live); err != nil {
+	if err := protocol.CheckWritable(live); err != nil {
 		return nil, err
 	}
 	return plan(a.File.Collections.Valid[name], live)

@@ -83,7 +83,11 @@ func Root(version string, process Process) *cobra.Command {
 	group("Recovery Commands",
 		cmd("repair COLLECTION/SHARD", "Save the points that differ between replicas, then overwrite the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
-		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}))
+		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
+		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", none, &standbyStatusOptions{},
+			cmd("status", "Show the age of each collection's copy", none, &standbyStatusOptions{}),
+			cmd("promote", "Wait for the primary's last writes, then stop following", none, &promoteOptions{}),
+			cmd("rejoin [COLLECTION…]", "Follow the primary, and discard what only this cluster has", cobra.ArbitraryArgs, &rejoinOptions{})))
 	group("Backup Commands",
 		cmd("backup", "Copy one replica of each shard to an object store", none, &backupOptions{take: backup.TakeOptions{Version: version}}),
 		cmd("backups", "List the complete backups, and whether they were verified", none, &backupsOptions{}),
@@ -99,6 +103,8 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
+		cmd("follow", "Copy the collections of a primary to this cluster, in cycles", none, &followOptions{}),
+		cmd("await-promotion", "Wait until this cluster may take writes (init container of the proxy)", none, &awaitPromotionOptions{}),
 		cmd("slo", "Probe the availability, latency and recall of the collections in slo.collections", none, &sloOptions{}),
 		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
@@ -158,7 +164,7 @@ func untilStopped(ctx context.Context, err error) error {
 }
 
 // daemons log to standard output, which they use for nothing else; commands for people log to standard error.
-var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "slo": true, "proxy-metrics": true}
+var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "slo": true, "follow": true, "proxy-metrics": true}
 
 // jobs take long, so they log their progress too.
 var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true, "take": true}

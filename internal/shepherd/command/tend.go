@@ -25,6 +25,7 @@ type tendOptions struct {
 	caFlags
 	backupFlags
 	applicationFlags
+	roleFlags
 	pod, metricsListen, snapshotObject string
 
 	loop      tend.Options
@@ -34,7 +35,7 @@ type tendOptions struct {
 }
 
 func (o *tendOptions) addFlags(f *flags) {
-	f.include(&o.observeFlags, &o.caFlags, &o.backupFlags, &o.applicationFlags)
+	f.include(&o.observeFlags, &o.caFlags, &o.backupFlags, &o.applicationFlags, &o.roleFlags)
 	f.ownPod(&o.pod)
 	f.StringVar(&o.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
 	f.StringVar(&o.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
@@ -110,9 +111,10 @@ func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.
 		{o.trustPublisher(s, client, events, registry), o.publisher.ConfigMap != ""}, // also in a dry run: no server starts without it
 		{o.backupMonitor(s, client, registry), o.store.Bucket != ""},
 		{o.snapshotMonitor(s, client, registry), o.snapshotObject != ""},
-		{apps.collections(), !o.loop.DryRun},
-		{apps.retention(), !o.loop.DryRun},
+		{apps.collections(), !o.loop.DryRun && !o.isStandby()},
+		{apps.retention(), !o.loop.DryRun && !o.isStandby()},
 		{apps.tokens(), !o.loop.DryRun},
+		{apps.writeFence(), o.role != ""},
 		{o.reconciler(s, peers, client, events, registry), true},
 	}
 }
@@ -142,6 +144,7 @@ func (o *tendOptions) snapshotMonitor(s *session, client *kube.Client, registry 
 
 func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) reconciler {
 	l := o.loop
+	o.restrict(&l)
 	l.Store, l.Events, l.Registerer, l.Log = client, events, registry, s.log
 	l.Pod, l.Ordinals, l.Settings = client.Names().Pod, o.replicasLimit, o.settings
 	l.Peer = func(pod string) tend.Peer { return peers.Client(pod) }

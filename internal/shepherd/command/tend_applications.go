@@ -91,7 +91,7 @@ func (a applications) retention() periodic.Service {
 func (a applications) tokens() periodic.Service {
 	return a.every(a.applyEvery, "tokens", "Tokens", a.declared.Tokens.Empty(), tokens.Keeper{
 		Secrets: tokens.Secrets{Declared: a.declared.Tokens, API: a.api, Release: a.names(), Keys: a.peers.Keys.Keys},
-		Peers:   podsOf(a.peers, a.names()).Peers, Anonymous: a.peers.Anonymous, Replicas: a.tokenReplicas,
+		Peers:   podsOf(a.peers, a.names()).Peers, Anonymous: a.peers.Anonymous, Replicas: a.tokenReplicas, Standby: a.isStandby(),
 		Expiry: tokens.NewExpiry(a.service.Registerer), Now: time.Now, Log: a.service.Log,
 	})
 }

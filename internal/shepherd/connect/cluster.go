@@ -38,6 +38,8 @@ type Config struct {
 	Dial      dialer
 	// OwnPod, if set, is reached over loopback: its server must be reachable even if its name does not resolve.
 	OwnPod string
+	// KeepAlive is for a proxy in another region, where each handshake takes several round trips.
+	KeepAlive bool
 }
 
 // Cluster is a connection to one cluster.
@@ -49,7 +51,7 @@ type Cluster struct {
 
 // New returns a connection. It sends no request, and does not read the API keys yet.
 func New(c Config) (*Cluster, error) {
-	transport := &transport{caFile: c.CAFile, dial: c.Dial}
+	transport := &transport{caFile: c.CAFile, dial: c.Dial, keepAlive: c.KeepAlive}
 	if c.OwnPod != "" {
 		transport.dial = throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), restPort))
 	}

@@ -40,8 +40,9 @@ func throughLoopback(dial dialer, own string) dialer {
 
 // transport is an HTTP transport that reloads its CA file when the file changes.
 type transport struct {
-	caFile string
-	dial   dialer
+	caFile    string
+	dial      dialer
+	keepAlive bool
 
 	mu      sync.Mutex
 	changed time.Time
@@ -94,6 +95,9 @@ func (t *transport) loadLocked() error {
 	}
 	before := t.current
 	t.current = newTransport(roots, t.dial)
+	if t.keepAlive {
+		t.current.DisableKeepAlives, t.current.MaxIdleConnsPerHost, t.current.IdleConnTimeout = false, 16, 10*time.Second
+	}
 	if before != nil {
 		before.CloseIdleConnections()
 	}

@@ -36,7 +36,7 @@ func open(ctx context.Context, peer *clusterapi.Client, name string) (collection
 	if strict := d.Config.Child("strict_mode_config"); strict["enabled"] == true {
 		c.strict = strict
 	}
-	if err := protocol.CheckRestored(d); err != nil {
+	if err := protocol.CheckWritable(d); err != nil {
 		return c, err
 	}
 	keys, err := peer.ShardKeys(ctx, name)

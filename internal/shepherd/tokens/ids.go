@@ -5,16 +5,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"strconv"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // formatKey in the metadata of protocol.TokenCollection has the version of its format: a point for each token that is not
-// revoked, whose id is in the payload too, beside the token's name.
+// revoked, whose id is in the payload too, beside the token's name, revision and access.
 const (
 	formatKey     = "shepherd-tokens"
 	formatVersion = "v1"
@@ -23,8 +23,10 @@ const (
 // ids is protocol.TokenCollection, as it was read.
 type ids struct {
 	peer *clusterapi.Client
-	// names has the token's name for each id.
-	names map[string]string
+	// claims has what is recorded for each id.
+	claims map[string]claims
+	// readOnly is true on a standby. adopt is true there and after a promotion: the ids count, and not the Secrets.
+	readOnly, adopt bool
 }
 
 // ownCollection returns the configuration of the collection; nil if there is none.
@@ -41,10 +43,11 @@ func ownCollection(ctx context.Context, peer *clusterapi.Client) (clusterapi.Obj
 }
 
 // openIDs creates the collection if it is missing, and reads it.
-func openIDs(ctx context.Context, peer *clusterapi.Client, replicas int) (ids, error) {
-	config, err := ownCollection(ctx, peer)
+func openIDs(ctx context.Context, peer *clusterapi.Client, config clusterapi.Object, replicas int, readOnly bool) (all ids, err error) {
 	switch {
-	case err != nil:
+	case readOnly && config == nil:
+		return ids{readOnly: true, adopt: true}, nil
+	case readOnly:
 	case config == nil:
 		err = peer.CreateCollection(ctx, protocol.TokenCollection, clusterapi.Object{
 			"vectors": clusterapi.Object{}, "shard_number": 1, "replication_factor": replicas, "write_consistency_factor": 1,
@@ -56,13 +59,22 @@ func openIDs(ctx context.Context, peer *clusterapi.Client, replicas int) (ids, e
 	if err != nil {
 		return ids{}, err
 	}
-	all := ids{peer, map[string]string{}}
+	all, err = readIDs(ctx, peer)
+	all.readOnly, all.adopt = readOnly, readOnly || config.Child("metadata")[protocol.AdoptMark] != nil
+	return all, err
+}
+
+func readIDs(ctx context.Context, peer *clusterapi.Client) (ids, error) {
+	all := ids{peer: peer, claims: map[string]claims{}}
 	for request := (clusterapi.ScrollRequest{Limit: 1000, WithPayload: true}); ; {
 		page, err := peer.Scroll(ctx, protocol.TokenCollection, request)
 		for _, point := range page.Points {
-			var name string
-			_ = json.Unmarshal(point.Payload["name"], &name) // an id without a name is revoked
-			all.names[point.ID.UUID] = name
+			var c claims
+			_ = json.Unmarshal(point.Payload["name"], &c.Name) // an id without a name is revoked
+			_ = json.Unmarshal(point.Payload["revision"], &c.Revision)
+			_ = json.Unmarshal(point.Payload["access"], &c.Access) // add completes it
+			c.ID = point.ID.UUID
+			all.claims[c.ID] = c
 		}
 		if request.Offset = page.Next; page.Next == nil {
 			return all, err
@@ -73,27 +85,28 @@ func openIDs(ctx context.Context, peer *clusterapi.Client, replicas int) (ids, e
 // superseded reports whether a token has another id by now. Then either its Secret or the collection was put back to an
 // earlier state, and neither id can be trusted.
 func (s ids) superseded(id, name string) bool {
-	return s.names[id] != name && slices.Contains(slices.Collect(maps.Values(s.names)), name)
+	return s.claims[id].Name != name && s.issued(name).ID != ""
 }
 
-func (s ids) add(ctx context.Context, id, name string) error {
-	if s.names[id] == name {
+func (s ids) add(ctx context.Context, id, name string, want declaration.Token) error {
+	if c := s.claims[id]; s.readOnly || c.Name == name && c.Revision == want.Revision && slices.Equal(c.Access, accessOf(want)) {
 		return nil
 	}
-	return s.peer.Upsert(ctx, protocol.TokenCollection, clusterapi.Object{"id": id, "vector": clusterapi.Object{}, "payload": clusterapi.Object{"id": id, "name": name}})
+	payload := clusterapi.Object{"id": id, "name": name, "revision": want.Revision, "access": accessOf(want)}
+	return s.peer.Upsert(ctx, protocol.TokenCollection, clusterapi.Object{"id": id, "vector": clusterapi.Object{}, "payload": payload})
 }
 
 // revoke deletes the ids that match.
 func (s ids) revoke(ctx context.Context, log *slog.Logger, matches func(id, name string) bool) error {
-	for id, name := range s.names {
-		if id == "" || !matches(id, name) {
+	for id, c := range s.claims {
+		if id == "" || s.readOnly || !matches(id, c.Name) {
 			continue
 		}
 		if err := s.peer.DeletePoints(ctx, protocol.TokenCollection, nil, []clusterapi.PointID{{UUID: id}}); err != nil {
 			return err
 		}
-		delete(s.names, id)
-		log.InfoContext(ctx, "revoked a token", "token", name)
+		delete(s.claims, id)
+		log.InfoContext(ctx, "revoked a token", "token", c.Name)
 	}
 	return nil
 }

@@ -67,9 +67,11 @@ type Keeper struct {
 	Anonymous *http.Client
 	// Replicas is the replication factor of the ids.
 	Replicas int
-	Expiry   *prometheus.GaugeVec
-	Now      func() time.Time
-	Log      *slog.Logger
+	// Standby only fills the Secrets, with tokens that have the ids of the primary.
+	Standby bool
+	Expiry  *prometheus.GaugeVec
+	Now     func() time.Time
+	Log     *slog.Logger
 }
 
 // NewExpiry registers the gauge for Keeper.Expiry.
@@ -84,13 +86,19 @@ func (k Keeper) Reconcile(ctx context.Context) (problems []error, err error) {
 	if err != nil {
 		return problems, err
 	}
-	if k.Declared.Empty() {
-		if config, err := ownCollection(ctx, peers.First()); err != nil || config == nil {
-			return nil, err
-		}
+	config, err := ownCollection(ctx, peers.First())
+	_, followed := protocol.FollowedOf(config)
+	readOnly := k.Standby || followed
+	if followed && !k.Standby {
+		problems = append(problems, errors.New("auth.tokens: nothing is revoked, because this cluster is not promoted; set standby.role=standby, and promote it"))
+	}
+	switch {
+	case err != nil, k.Declared.Empty() && (config == nil || readOnly):
+		return problems, err
+	case k.Declared.Empty():
 		return nil, peers.First().DeleteCollection(ctx, protocol.TokenCollection)
 	}
-	all, err := openIDs(ctx, peers.First(), k.Replicas)
+	all, err := openIDs(ctx, peers.First(), config, k.Replicas, readOnly)
 	if err != nil {
 		return problems, err
 	}
@@ -103,6 +111,9 @@ func (k Keeper) Reconcile(ctx context.Context) (problems []error, err error) {
 		} else if failed != nil {
 			problems = append(problems, fmt.Errorf("auth.tokens.%s: %w", name, failed))
 		}
+	}
+	if all.adopt && !readOnly && err == nil && len(problems) == 0 {
+		err = all.peer.UpdateCollection(ctx, protocol.TokenCollection, clusterapi.Object{"metadata": clusterapi.Object{protocol.AdoptMark: nil}})
 	}
 	return problems, err
 }
@@ -123,8 +134,19 @@ func (k Keeper) keep(ctx context.Context, all ids, name string, keys []string, a
 	if token != "" && have.ID == "" && accepted() != nil {
 		return accepted()
 	}
-	id := have.ID
-	if id == "" || have.revoked(want) || all.superseded(id, name) {
+	issued := have
+	if all.adopt {
+		issued = all.issued(name)
+	}
+	id := issued.ID
+	if id == "" || issued.revoked(want) || all.superseded(id, name) {
+		if all.readOnly {
+			// shepherd standby status reports it. A promotion must not refill a revoked id from the Secret.
+			if id == "" && token != "" {
+				return client.UpdateSecret(ctx, secret, map[string][]byte{Entry: {}})
+			}
+			return nil
+		}
 		id = string(uuid.NewUUID())
 	}
 	if err := all.revoke(ctx, k.Log, func(other, of string) bool { return of == name && other != id }); err != nil {
@@ -133,7 +155,7 @@ func (k Keeper) keep(ctx context.Context, all ids, name string, keys []string, a
 	if id != have.ID && accepted() != nil {
 		return accepted()
 	}
-	if err := all.add(ctx, id, name); err != nil || id == have.ID && current && !have.due(want, k.Now()) {
+	if err := all.add(ctx, id, name, want); err != nil || id == have.ID && current && !have.due(want, k.Now()) {
 		return err
 	}
 	if token, err = Sign(name, want, id, keys[0], k.Now()); err != nil || accepted() != nil {

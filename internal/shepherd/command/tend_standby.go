@@ -1,0 +1,43 @@
+package command
+
+import (
+	"context"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
+)
+
+// roleFlags say what a release is in a pair of regions.
+type roleFlags struct{ role, writingProxies string }
+
+func (o *roleFlags) addFlags(f *flags) {
+	f.StringVar(&o.role, "role", "", "primary or standby, if the release is one of a pair; on a standby, tend writes no points")
+	f.restrict("role", "", "primary", "standby")
+	f.StringVar(&o.writingProxies, "writing-proxies", "", "label selector of the proxy pods that pass writes")
+}
+
+func (o *roleFlags) isStandby() bool { return o.role == "standby" }
+
+// restrict keeps tend from changing the segments of a standby, by which the follower knows its copies.
+func (o *roleFlags) restrict(loop *tend.Options) {
+	if o.isStandby() {
+		loop.Method, loop.Compare.Repair, loop.Compare.RequestsPerMinute = act.KeepSegments, false, 0
+	}
+}
+
+func (a applications) writeFence() periodic.Service {
+	closed := func(ctx context.Context) (bool, error) {
+		if !a.isStandby() {
+			return false, nil
+		}
+		pods, err := a.api.CoreV1().Pods(a.namespace).List(ctx, metav1.ListOptions{
+			LabelSelector: a.writingProxies, FieldSelector: "status.phase!=Succeeded,status.phase!=Failed",
+		})
+		return err == nil && len(pods.Items) == 0, err
+	}
+	return a.every(a.loop.Interval, "standby", "Standby", !a.isStandby(), standby.Fence{Cluster: podsOf(a.peers, a.names()), Closed: closed})
+}

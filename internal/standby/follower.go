@@ -1,0 +1,150 @@
+// Package standby keeps a second cluster as a copy of a primary, by partial snapshots, and promotes it. It only reads the primary,
+// and all its durable state is in the metadata of the standby. docs/reference/standby.md has the guarantees and the formats.
+package standby
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// TestedVersion is the version of Qdrant on which tests/standby passes.
+const TestedVersion = "1.19.0"
+
+// Options configure a Follower.
+type Options struct {
+	Primary, Standby backup.Cluster
+	// Peers is the least number of peers that the standby has. It bounds replication factors.
+	Peers int
+	// Interval is the time from the start of one cycle to the next. Patience is how long a source replica may be away.
+	Interval, Patience time.Duration
+	// RPO and DeletesRPO are only reported.
+	RPO, DeletesRPO time.Duration
+	// MaxRate bounds the average bytes a second from the primary, unless it is 0.
+	MaxRate int64
+	// Versions are the allowed versions of Qdrant.
+	Versions []string
+	// Warnings adds to the status, unless it is nil.
+	Warnings func(ctx context.Context, standby *clusterapi.Client) []string
+	Log      *slog.Logger
+}
+
+// Follower copies a primary. Its methods may be called at the same time: a command interrupts a cycle.
+type Follower struct {
+	Options
+	board *board
+	// commands has an element while a command waits or runs.
+	commands  chan struct{}
+	interrupt atomic.Pointer[context.CancelCauseFunc]
+
+	// acting guards the fields below, and all changes to the standby.
+	acting     sync.Mutex
+	shards     map[shardName]shardMemory
+	audits     map[string]audit
+	pauseUntil time.Time
+}
+
+// New returns a follower that has sent no request yet.
+func New(o Options) *Follower {
+	return &Follower{Options: o, board: newBoard(o), commands: make(chan struct{}, 1), shards: map[shardName]shardMemory{}, audits: map[string]audit{}}
+}
+
+// retryAfter is the longest wait after a cycle that could not begin.
+const retryAfter = 10 * time.Second
+
+// Run runs cycles until the context ends.
+func (f *Follower) Run(ctx context.Context) error {
+	for last := "starting"; ; {
+		began, interval := time.Now(), f.Interval
+		err := f.Cycle(ctx)
+		switch {
+		case message(err) == last || ctx.Err() != nil || errors.Is(err, errInterrupted):
+		case err == nil:
+			f.Log.InfoContext(ctx, "all collections are copied", "seconds", time.Since(began).Seconds())
+		default:
+			f.Log.WarnContext(ctx, err.Error())
+		}
+		if last = message(err); f.Status().Problem != "" {
+			interval = min(interval, retryAfter)
+		}
+		if err := sleep(ctx, interval-time.Since(began)); err != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+var errInterrupted = errors.New("a command has interrupted the cycle")
+
+// Cycle copies everything once.
+func (f *Follower) Cycle(ctx context.Context) error {
+	f.acting.Lock()
+	defer f.acting.Unlock()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if f.interrupt.Store(&cancel); len(f.commands) > 0 {
+		return errInterrupted
+	}
+	return (&cycle{Follower: f}).run(ctx)
+}
+
+// command gives a function the standby for itself. It ends a cycle or an earlier command, whose operator may have left.
+func (f *Follower) command(ctx context.Context, do func(context.Context) error) error {
+	interrupt := func() {
+		if cancel := f.interrupt.Load(); cancel != nil {
+			(*cancel)(errInterrupted)
+		}
+	}
+	interrupt()
+	select {
+	case f.commands <- struct{}{}:
+		defer func() { <-f.commands }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	interrupt()
+	f.acting.Lock()
+	defer f.acting.Unlock()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	f.interrupt.Store(&cancel)
+	return do(ctx)
+}
+
+func (f *Follower) setPhase(ctx context.Context, here observation, phase Phase) error {
+	err := here.Leader.SetMetadata(ctx, phaseKey, string(phase))
+	if err == nil {
+		f.Log.InfoContext(ctx, "the phase is "+string(phase))
+		f.board.update(func(s *Status) { s.Phase, s.Problem = phase, "" })
+	}
+	return err
+}
+
+// retry repeats a step of a command until it succeeds, and tells the operator each new reason.
+func retry(ctx context.Context, what string, say func(string), step func(context.Context) error) error {
+	last := ""
+	return wait.Until(ctx, what, wait.Options{Every: time.Second}, func(ctx context.Context) error {
+		err := step(ctx)
+		if halted(err) {
+			return wait.Permanent(err)
+		}
+		if err != nil && ctx.Err() == nil && err.Error() != last {
+			last = err.Error()
+			say("Waiting: " + last)
+		}
+		return err
+	})
+}
+
+func message(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

@@ -1,0 +1,258 @@
+// These tests run the follower between two clusters of real servers.
+package standby_test
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/serverversion"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+type object = clusterapi.Object
+
+// hook stands between the follower and a peer.
+type hook func(peer int, r *http.Request) (*http.Response, error)
+
+var direct = &http.Transport{DisableKeepAlives: true}
+
+// region is a cluster. Requests of the test go to its first peer.
+type region struct {
+	*qdrantprocess.Cluster
+	showcase.Server
+	api  *clusterapi.Client
+	hook atomic.Pointer[hook]
+}
+
+func startRegion(t testing.TB, n int) *region {
+	t.Helper()
+	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Env: []string{"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1"}})
+	r := &region{Cluster: c, Server: showcase.Server{URL: c.Servers[0].URL()}, api: clusterapi.New(c.Servers[0].URL(), "")}
+	if version := must(r.api.Version(t.Context()))(t); serverversion.Parse(version).Compare(serverversion.Parse(standby.TestedVersion)) < 0 {
+		t.Skipf("SKIP: a standby needs Qdrant %s or later, not %s; set QDRANT_BIN", standby.TestedVersion, version)
+	}
+	return r
+}
+
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(t testing.TB) T {
+		t.Helper()
+		require.NoError(t, err)
+		return value
+	}
+}
+
+func (r *region) RoundTrip(request *http.Request) (*http.Response, error) {
+	if h := r.hook.Load(); h != nil {
+		return (*h)(slices.IndexFunc(r.Servers, func(s *qdrantprocess.Server) bool { return s.URL() == "http://"+request.URL.Host }), request)
+	}
+	return direct.RoundTrip(request)
+}
+
+// intercept passes the follower's requests whose paths have a suffix to a hook.
+func (r *region) intercept(suffix string, h hook) (end func()) {
+	r.hook.Store(new(hook(func(peer int, request *http.Request) (*http.Response, error) {
+		if strings.HasSuffix(request.URL.Path, suffix) {
+			return h(peer, request)
+		}
+		return direct.RoundTrip(request)
+	})))
+	return func() { r.hook.Store(nil) }
+}
+
+func (r *region) cluster() (c backup.Cluster) {
+	for _, s := range r.Servers {
+		c.Seeds = append(c.Seeds, clusterapi.NewWithHTTP(s.URL(), "", &http.Client{Transport: r}))
+	}
+	return c
+}
+
+func (r *region) peers() (peers []ledger.Peer) {
+	for _, s := range r.Servers {
+		peers = append(peers, ledger.Peer{Name: s.Name, Client: clusterapi.New(s.URL(), "")})
+	}
+	return peers
+}
+
+// holders returns the running servers with a replica of a shard.
+func (r *region) holders(t *testing.T, collection string, shard clusterapi.ShardID) (found []*qdrantprocess.Server) {
+	t.Helper()
+	for _, s := range r.Servers {
+		if _, err := client(s).ReplicaStatus(t.Context(), collection, shard); err == nil {
+			found = append(found, s)
+		}
+	}
+	require.NotEmpty(t, found)
+	return found
+}
+
+func client(s *qdrantprocess.Server) *clusterapi.Client { return clusterapi.New(s.URL(), "") }
+
+func idOf(t *testing.T, s *qdrantprocess.Server) clusterapi.PeerID {
+	t.Helper()
+	return must(client(s).Cluster(t.Context()))(t).PeerID
+}
+
+func (r *region) restart(t *testing.T) {
+	t.Helper()
+	var starting errgroup.Group
+	for _, s := range r.Servers {
+		if !s.Running() {
+			starting.Go(func() error { return s.Start(t.Context()) })
+		}
+	}
+	require.NoError(t, starting.Wait())
+	require.NoError(t, r.AwaitReady(t.Context()))
+}
+
+func (r *region) fence(t testing.TB, closed bool) {
+	t.Helper()
+	must(standby.Fence{Cluster: r.cluster(), Closed: func(context.Context) (bool, error) { return closed, nil }}.Reconcile(t.Context()))(t)
+}
+
+// create creates a collection whose 300 points are in sealed segments.
+func (r *region) create(t *testing.T, name string, shards, replicas int) {
+	t.Helper()
+	r.Call(t, "PUT", "/collections/"+name+"?timeout=120", fmt.Sprintf(`{"vectors": {"size": 4, "distance": "Dot"}, "shard_number": %d, "replication_factor": %d,
+		"optimizers_config": {"indexing_threshold": 1, "default_segment_number": 4}}`, shards, replicas))
+	require.NoError(t, r.AwaitActive(t.Context(), name, replicas))
+	r.write(t, name, 0, 300)
+	eventually(t, "the index", func(ctx context.Context) error {
+		c, err := r.api.Collection(ctx, name)
+		if err == nil && c.IndexedVectors < 300 {
+			err = fmt.Errorf("%d vectors are indexed", c.IndexedVectors)
+		}
+		return err
+	})
+}
+
+// write gives n points a new payload that does not compress, through a server that runs.
+func (r *region) write(t *testing.T, name string, from, n int) {
+	t.Helper()
+	var points []object
+	for id := from; id < from+n; id++ {
+		noise := make([]byte, 1000)
+		_, _ = rand.Read(noise)
+		points = append(points, object{"id": id, "vector": []int{id, 1, 2, int(noise[0])}, "payload": object{"noise": noise}})
+	}
+	running := r.Servers[slices.IndexFunc(r.Servers, (*qdrantprocess.Server).Running)]
+	eventually(t, "a write, which waits for a leader", func(ctx context.Context) error { return client(running).Upsert(ctx, name, points...) })
+}
+
+func eventually(t testing.TB, what string, condition func(context.Context) error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Rollout)
+	defer cancel()
+	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: 500 * time.Millisecond}, condition))
+}
+
+// pair is a follower between two regions.
+type pair struct {
+	*standby.Follower
+	from, to *region
+}
+
+func follow(t testing.TB, from, to *region) *pair {
+	t.Helper()
+	return &pair{standby.New(standby.Options{
+		Primary: from.cluster(), Standby: to.cluster(), Peers: len(to.Servers), Interval: time.Second,
+		Versions: []string{must(to.api.Version(t.Context()))(t)}, Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})),
+	}), from, to}
+}
+
+// forget replaces the follower, as a restart of its pod does.
+func (p *pair) forget() { p.Follower = standby.New(p.Options) }
+
+func (p *pair) collection(name string) standby.CollectionStatus {
+	for _, c := range p.Status().Collections {
+		if c.Name == name {
+			return c
+		}
+	}
+	return standby.CollectionStatus{}
+}
+
+// catchUp runs cycles until the follower reports that it has everything. Then every point of every replica must be the primary's.
+func (p *pair) catchUp(t *testing.T, name string) {
+	t.Helper()
+	began := time.Now()
+	eventually(t, "a complete copy of "+name, func(ctx context.Context) error {
+		err := p.Cycle(ctx)
+		switch c := p.collection(name); {
+		case c.Halted:
+			return wait.Permanent(errors.New(c.Problem))
+		case c.Deletes.Before(began):
+			t.Log("not yet: ", err)
+			return cmp.Or(err, errors.New("the primary is optimizing"))
+		}
+		return nil
+	})
+	p.requireEqual(t, name)
+}
+
+func (p *pair) requireEqual(t *testing.T, name string) {
+	t.Helper()
+	for _, s := range must(must(p.Primary.Majority(t.Context()))(t).Leader.Details(t.Context()))(t)[name].Shards {
+		shard := compare.Shard{Collection: name, ID: s.ID, Settle: time.Millisecond}
+		for _, server := range append(p.to.holders(t, name, s.ID), p.from.holders(t, name, s.ID)[0]) {
+			shard.Replicas = append(shard.Replicas, client(server))
+		}
+		must(shard.Compare(t.Context(), func(d compare.Difference) error { return fmt.Errorf("point %v of shard %d differs", d.ID, s.ID) }))(t)
+	}
+}
+
+// source returns the server from which the first shard is copied.
+func (p *pair) source(t *testing.T, name string) *qdrantprocess.Server {
+	t.Helper()
+	leader := must(p.Standby.Majority(t.Context()))(t).Leader
+	record := fmt.Sprint(must(leader.Details(t.Context()))(t)[name].Config.Child("metadata")[protocol.FollowMark+"-0"])
+	i := slices.IndexFunc(p.from.Servers, func(s *qdrantprocess.Server) bool {
+		return s.Running() && strings.Contains(record, idOf(t, s).String())
+	})
+	require.GreaterOrEqual(t, i, 0, record)
+	return p.from.Servers[i]
+}
+
+func logTo(t testing.TB) func(string) { return func(text string) { t.Log(text) } }
+
+func (p *pair) promote(t testing.TB, force bool) map[string]standby.RecoveryPoint {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Rollout)
+	defer cancel()
+	return must(p.Promote(ctx, standby.Promotion{Force: force}, logTo(t)))(t)
+}
+
+// run runs the follower in the background.
+func (p *pair) run(t testing.TB) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { assert.ErrorIs(t, p.Run(ctx), context.Canceled) })
+	stop = func() { cancel(); running.Wait() }
+	t.Cleanup(stop)
+	return stop
+}
