@@ -955,6 +955,46 @@ volumeSnapshots:
     # @max: 100
     maxShrinkPercent: 50
 
+# -- A second release, in another region, that follows this one or that this one follows (docs/operations/standby.md).
+standby:
+  # -- `primary` lets a standby read through the proxy. `standby` refuses writes, and copies `source`. Both require shepherd and
+  # `proxy.only`. A change restarts the proxy and tend, and no server. null: the release is not one of a pair.
+  # @type: string|null
+  # @enum: primary, standby
+  role: null
+  # -- REST address of the other region's proxy, such as https://qdrant.eu.example.com:6333.
+  # @type: string|null
+  # @pattern: ^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[1-9][0-9]{0,4})?/?$
+  source: null
+  # -- ConfigMap whose entry `ca.crt` verifies `source`. null: the system's CAs.
+  # @type: name|null
+  caConfigMap: null
+  # -- Secret whose entry `api-key` is the other region's key. null: both regions have the same key, which tokens require.
+  # @type: name|null
+  existingSecret: null
+  # -- Where `source` is, as `to` entries of a network policy. Empty allows its port and 6333 on every address.
+  # @type: []object
+  egress: []
+  # -- Time from the start of one cycle to the next. Under writes, each cycle makes the primary optimize a segment of each shard.
+  # @type: duration
+  interval: 1m
+  # -- How long to wait for the primary's replica from which a shard is copied. Another replica costs a full copy.
+  # @type: duration
+  patience: 5m
+  # -- Average bytes per second from the primary, such as 50Mi, kept by pauses between shards. null: unlimited.
+  # @type: size|null
+  maxBytesPerSecond: null
+  # -- Recovery point objective: an alert fires if the copied writes are older.
+  # @type: duration
+  rpo: 5m
+  # -- The same for deletes, which wait for the end of the primary's optimizations.
+  # @type: duration
+  deletesRpo: 1h
+  # -- Versions of Qdrant that both regions may run. Partial snapshots are undocumented, so add one only after tests/standby
+  # has passed with it.
+  # @type: []string
+  serverVersions: [1.19.0]
+
 ##@ Network
 
 # -- The Service for clients, `<fullname>`, with ports 6333 (REST) and 6334 (gRPC). It never exposes port 6335.

@@ -34,6 +34,7 @@ func TestEachAlertFires(t *testing.T) {
 	faults := maps.Clone(serverFaults)
 	maps.Copy(faults, shepherdFaults)
 	maps.Copy(faults, objectiveFaults)
+	faults["a-faulty-standby"] = fault{happen: faultyStandby}
 	p := startPrometheus(t, monitor)
 
 	var mu sync.Mutex
@@ -63,7 +64,7 @@ func TestEachAlertFires(t *testing.T) {
 func ownAlerts(t *testing.T) []string {
 	t.Helper()
 	var names []string
-	for _, file := range []string{"qdrant.yaml", "shepherd.yaml", "proxy.yaml", "slo.yaml"} {
+	for _, file := range []string{"qdrant.yaml", "shepherd.yaml", "proxy.yaml", "slo.yaml", "standby.yaml"} {
 		alerts, err := promcheck.Alerts(filepath.Join(chart.Dir(), "alerts", file))
 		require.NoError(t, err)
 		for _, alert := range alerts {

@@ -60,17 +60,23 @@ func (r *release) words(t *testing.T, n int) []*qdrantprocess.Server {
 // probe runs `shepherd slo`, and returns when an expression shows that the objective is measured and met.
 func (r *release) probe(t *testing.T, url, objectives, healthy string) (stop func()) {
 	t.Helper()
+	return r.daemon(t, "slo: {collections: {words: "+objectives+"}}", healthy, "slo", "--file=-", "--url", url, "--interval=50ms", "--timeout=5m", "--recall-budget=100Ti")
+}
+
+// daemon runs and scrapes a command of shepherd, and returns when an expression has a series.
+func (r *release) daemon(t *testing.T, input, healthy string, args ...string) (stop func()) {
+	t.Helper()
 	address := qdrantprocess.FreeAddress(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		assert.Zero(t, command.Run(ctx, "test", []string{"slo", "--file=-", "--url", url, "--interval=50ms", "--timeout=5m", "--recall-budget=100Ti", "--metrics-listen", address}, command.Process{
-			Env: func(string) string { return "" }, In: strings.NewReader("slo: {collections: {words: " + objectives + "}}"), Out: t.Output(), Err: t.Output(), Dial: connect.Dial,
+		assert.Zero(t, command.Run(ctx, "test", append(args, "--metrics-listen", address), command.Process{
+			Env: func(string) string { return "" }, In: strings.NewReader(input), Out: t.Output(), Err: t.Output(), Dial: connect.Dial,
 		}))
 	})
 	stop = func() { cancel(); running.Wait() }
 	t.Cleanup(stop)
-	r.scrape(t, "q-shepherd", "q-qdrant-slo", "shepherd-slo", address)
+	r.scrape(t, "q-shepherd", "q-qdrant-"+args[0], "shepherd-"+args[0], address)
 	eventually(t, healthy, func(ctx context.Context) error {
 		result, _, _, err := r.api.Query(ctx, fmt.Sprintf("%s and on (namespace) up{namespace=%q}", healthy, r.namespace), time.Time{})
 		if found, _ := result.(model.Vector); err == nil && len(found) == 0 {

@@ -85,10 +85,12 @@ func renderRules(t *testing.T, namespace, alerts string) []byte {
 		settings[name] = of
 	}
 	values, err := yaml.Marshal(map[string]any{
-		"shepherd": map[string]any{"enabled": true, "image": map[string]any{"repository": "shepherd"}},
-		"slo":      map[string]any{"collections": map[string]any{"words": map[string]any{"recall": 0.95}}},
-		"proxy":    map[string]any{"enabled": true},
-		"metrics":  map[string]any{"prometheusRule": map[string]any{"enabled": true, "alerts": settings}},
+		"shepherd":      map[string]any{"enabled": true, "image": map[string]any{"repository": "shepherd"}},
+		"slo":           map[string]any{"collections": map[string]any{"words": map[string]any{"recall": 0.95}}},
+		"proxy":         map[string]any{"enabled": true, "only": true},
+		"networkPolicy": map[string]any{"enabled": true},
+		"standby":       map[string]any{"role": "standby", "source": "http://primary.invalid"},
+		"metrics":       map[string]any{"prometheusRule": map[string]any{"enabled": true, "alerts": settings}},
 	})
 	require.NoError(t, err)
 	rules, err := yaml.Marshal(chart.Render(t, string(values), chart.Into(namespace)).PrometheusRule(t, chart.Fullname).Spec)

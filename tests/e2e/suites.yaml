@@ -129,6 +129,12 @@ suites:
       - "q-qdrant-restore: update configmaps"
       - "q-qdrant-restore: update coordination.k8s.io/leases"
       - "q-qdrant-restore: get persistentvolumeclaims"
+  - name: standby
+    subject: two regions through a planned switch, a cut link, a failover and a failback
+    tests: [TestStandby]
+    needs: [nginx]
+    uses:
+      - "q-shepherd: list pods"
   - name: volumes
     subject: the hardened profile; volume snapshots and their restores, growth, and volumes whose claims are lost
     tests: [TestHardened, TestVolumes]
@@ -176,7 +182,6 @@ suites:
     tests: [TestSoak]
     uses: []
 rarely:
-  "q-shepherd: list pods": informers list where the API server can't stream what is there
   "q-shepherd: list nodes": the node of a local volume is looked for by its label only if no node has its name
   "q-shepherd: patch events": an Event that was recorded before is counted up
   "q-shepherd: create coordination.k8s.io/leases": Helm creates the Leases, and Argo CD does not

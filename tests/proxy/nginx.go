@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,8 +32,8 @@ type nginx struct {
 	directory                    string
 }
 
-// start runs nginx with the configuration of the chart, with shepherd, for some values below `proxy`.
-func start(t testing.TB, server *qdrantprocess.Server, values string) *nginx {
+// start runs nginx with the configuration of the chart, with shepherd, for some values below `proxy` and some other sections.
+func start(t testing.TB, server *qdrantprocess.Server, values string, sections ...string) *nginx {
 	t.Helper()
 	binary := os.Getenv(binaryVariable)
 	if binary == "" {
@@ -40,7 +42,7 @@ func start(t testing.TB, server *qdrantprocess.Server, values string) *nginx {
 			t.Skipf("SKIP: there is no nginx; install it, or set %s to its path", binaryVariable)
 		}
 	}
-	objects := chart.Render(t, "{proxy: {enabled: true, "+values+"}, shepherd: {enabled: true, image: {repository: shepherd}}}")
+	objects := chart.Render(t, "{proxy: {enabled: true, "+values+"}, shepherd: {enabled: true, image: {repository: shepherd}}, "+strings.Join(sections, ", ")+"}")
 	n := &nginx{http: qdrantprocess.FreeAddress(t), grpc: qdrantprocess.FreeAddress(t), status: qdrantprocess.FreeAddress(t), measures: qdrantprocess.FreeAddress(t), directory: t.TempDir()}
 	configuration := strings.NewReplacer( // what differs between a pod and this machine
 		"listen 6333", "listen "+n.http,
@@ -49,10 +51,12 @@ func start(t testing.TB, server *qdrantprocess.Server, values string) *nginx {
 		"127.0.0.1:6339", n.measures,
 		"q-qdrant-upstream:6333", strings.TrimPrefix(server.URL(), "http://"),
 		"q-qdrant-upstream:6334", server.GRPC(),
+		"include /tmp/resolver.conf;", "",
+		"q-qdrant-$ordinal.q-qdrant-headless."+chart.Namespace+".svc.cluster.local:6333", strings.TrimPrefix(server.URL(), "http://"),
 		"/tmp/", n.directory+"/",
 		"/dev/stdout", n.directory+"/access.log",
 		"default /tls;", "default "+n.directory+";",
-	).Replace(objects.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"])
+	).Replace(slices.Collect(maps.Values(objects.ConfigMap(t, "q-qdrant-proxy").Data))[0])
 	path := filepath.Join(n.directory, "nginx.conf")
 	require.NoError(t, os.WriteFile(path, []byte(configuration), 0o600))
 	options := "daemon off;"

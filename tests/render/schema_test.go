@@ -235,6 +235,17 @@ const withoutShepherd = `backup: {enabled: false}, shepherd: {enabled: false}, g
 
 // changed has another value for keys where the type alone does not give one.
 var changed = map[string]string{
+	"standby.role":                                   `standby: {role: primary}`,
+	"standby.source":                                 `standby: {source: "https://other.invalid"}`,
+	"standby.caConfigMap":                            `standby: {caConfigMap: ca}`,
+	"standby.existingSecret":                         `standby: {existingSecret: key}`,
+	"standby.egress":                                 `standby: {egress: [{ipBlock: {cidr: 192.0.2.0/24}}]}`,
+	"standby.interval":                               `standby: {interval: 2m}`,
+	"standby.patience":                               `standby: {patience: 1m}`,
+	"standby.maxBytesPerSecond":                      `standby: {maxBytesPerSecond: 1Mi}`,
+	"standby.rpo":                                    `standby: {rpo: 9m}`,
+	"standby.deletesRpo":                             `standby: {deletesRpo: 9m}`,
+	"standby.serverVersions":                         `standby: {serverVersions: [1.19.0, 1.19.1]}`,
 	"nameOverride":                                   `nameOverride: other`,
 	"fullnameOverride":                               `fullnameOverride: other`,
 	"clusterDomain":                                  `clusterDomain: example.org`,
@@ -448,9 +459,12 @@ func TestEveryKeyIsUsed(t *testing.T) {
 			t.Parallel()
 			values := other(t, key)
 			var used bool
-			if strings.HasPrefix(key.Path, "metrics.") {
+			switch {
+			case strings.HasPrefix(key.Path, "standby."):
+				used = rendered(t, everything, short, asStandby, values) != rendered(t, everything, short, asStandby)
+			case strings.HasPrefix(key.Path, "metrics."):
 				used = rendered(t, everything, values) != long
-			} else {
+			default:
 				// The second time for the pod of helm test, which is not there with TLS.
 				used = rendered(t, everything, short, values) != base || rendered(t, everything, short, values, withoutTLS) != plain
 			}

@@ -8,6 +8,8 @@ has just stopped.
 {{- $proxy := .Values.proxy -}}
 {{- $upstream := include "qdrant.proxy.upstream" . -}}
 {{- $secure := eq .Values.tls.mode "strict" -}}
+{{- $standby := include "qdrant.standby" . -}}
+{{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 worker_processes {{ int $proxy.workers }};
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
 pid /tmp/nginx.pid;
@@ -87,6 +89,9 @@ http {
         {{- if $proxy.administration }}
         default "";
         {{- else }}
+        {{- if .Values.standby.role }}
+        "~^\w+ /peers/" "";
+        {{- end }}
         {{- if .Values.server.dashboard }}
         # What the dashboard reads.
         "~^GET /(cluster|telemetry|issues)$" "";
@@ -98,6 +103,26 @@ http {
         default yes;
         {{- end }}
     }
+    {{- if .Values.standby.role }}
+
+    # What the other region's follower reads from single peers, as the address on the pod.
+    include /tmp/resolver.conf;
+    map "$request_method $request_uri" $peer {
+        {{- $pod := printf "%s-$ordinal.%s:6333$rest" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
+        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=3|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" {{ $pod }};
+        "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
+    }
+    {{- end }}
+    {{- if $standby }}
+
+    # Qdrant has no read-only mode. Everything counts as a write that is not known as a read.
+    map "$request_method $request_uri" $writes {
+        "~^(GET|HEAD|OPTIONS) " "";
+        "~^POST /(peers/|audit/logs$)" "";
+        "~^POST /collections/[^/?#]+/(facet|points(/(count|scroll|(query|search|recommend|discover)(/[a-z]+)*))?)(\?|$)" "";
+        default yes;
+    }
+    {{- end }}
 
     # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
     map $request_uri $climbs {
@@ -173,6 +198,11 @@ http {
         if ($climbs) {
             return 403;
         }
+        {{- if $standby }}
+        if ($writes) {
+            return 403 '{"status":{"error":"{{ $readOnly }}"},"time":0}';
+        }
+        {{- end }}
 
         proxy_http_version 1.1;
         proxy_set_header Connection "";
@@ -195,6 +225,14 @@ http {
         location / {
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
         }
+        {{- if .Values.standby.role }}
+        location ^~ /peers/ {
+            if ($peer = "") {
+                return 403;
+            }
+            proxy_pass {{ include "qdrant.scheme" . }}://$peer;
+        }
+        {{- end }}
         # The paths of other services, for health checks that cannot be changed.
         location = /health {
             proxy_pass {{ include "qdrant.scheme" . }}://rest/healthz;
@@ -249,6 +287,15 @@ http {
         grpc_send_timeout 5m;
         {{- if $secure }}
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
+        {{- end }}
+        {{- if $standby }}
+        location ~ ^/qdrant\.(?!Qdrant/|Snapshots/List|Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$) {
+            default_type application/grpc;
+            add_header X-Request-Id $id always;
+            add_header grpc-status 7 always;
+            add_header grpc-message "{{ $readOnly }}" always;
+            return 200 "";
+        }
         {{- end }}
         # Snapshots take their time, as on REST.
         location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {

@@ -36,13 +36,14 @@ another job than the alerts expect.
   {{- include "qdrant.monitor.common" . | nindent 2 }}
 {{- end }}
 
-{{/* The selector of everything that has metrics: the servers, tend, the proxy and the probe. */}}
+{{/* The selector of everything that has metrics: the servers, tend, the proxy, the probe and the follower. */}}
 {{- define "qdrant.monitor.selector" -}}
 matchLabels:
   app.kubernetes.io/instance: {{ .Release.Name | quote }}
 matchExpressions:
   - {key: app, operator: In, values: [{{ include "qdrant.name" . | quote }}, "{{ include "qdrant.name" . }}-shepherd", "{{ include "qdrant.name" . }}-proxy"
-    {{- if include "qdrant.slo.enabled" . }}, "{{ include "qdrant.name" . }}-slo"{{ end }}]}
+    {{- if include "qdrant.slo.enabled" . }}, "{{ include "qdrant.name" . }}-slo"{{ end }}
+    {{- if include "qdrant.standby" . }}, "{{ include "qdrant.name" . }}-follow"{{ end }}]}
 {{- end }}
 
 {{- define "qdrant.monitor.common" -}}

@@ -36,6 +36,11 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "qdrant.shepherd.selectorLabels" $ | nindent 14 }}
+        {{- if include "qdrant.standby" $ }}
+        - podSelector:
+            matchLabels:
+              {{- include "qdrant.follow.selectorLabels" $ | nindent 14 }}
+        {{- end }}
         {{- range include "qdrant.backup.jobs" $ | fromJsonArray }}
         {{- if has .command (list "backup" "restore") }}
         - podSelector:

@@ -5,6 +5,6 @@ kind: ConfigMap
 metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.proxy.name" .)) | nindent 2 }}
 data:
-  nginx.conf: |
+  {{ .Values.standby.role | default "nginx" }}.conf: |
     {{- include "qdrant.proxy.config" . | nindent 4 }}
 {{- end }}

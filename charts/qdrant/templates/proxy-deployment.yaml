@@ -17,6 +17,7 @@ spec:
       {{- $metadata := include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.proxy.selectorLabels" "proxy" true "port" (include "qdrant.proxy.measured" . | empty | ternary 0 6338)) | fromYaml }}
       {{- /* nginx reads its configuration only when it starts. */}}
       {{- $_ := set $metadata "annotations" (merge (dict "checksum/config" (include "qdrant.proxy.config" . | sha256sum)) ($metadata.annotations | default dict)) }}
+      {{- with .Values.standby.role }}{{ $_ := set $metadata.labels "qdrant-shepherd.io/role" . }}{{ end }}
       {{- toYaml $metadata | nindent 6 }}
     spec:
       {{- include "qdrant.podOptions" . | nindent 6 }}
@@ -28,23 +29,35 @@ spec:
         {{- omit .Values.podSecurityContext "fsGroupChangePolicy" | toYaml | nindent 8 }}
       # Calls that are under way have this long to end.
       terminationGracePeriodSeconds: 120
-      {{- if include "qdrant.proxy.measured" . }}
+      {{- $gated := eq (toString .Values.standby.role) "primary" }}
+      {{- if or $gated (include "qdrant.proxy.measured" .) }}
       initContainers:
+      {{- end }}
+      {{- if $gated }}
+        {{- include "qdrant.standby.gate" . | nindent 8 }}
+      {{- end }}
+      {{- if include "qdrant.proxy.measured" . }}
         {{- include "qdrant.proxy.metricsContainer" . | nindent 8 }}
       {{- end }}
       containers:
         - name: nginx
           image: {{ include "qdrant.proxy.image" . | quote }}
           imagePullPolicy: {{ .Values.proxy.image.pullPolicy }}
-          {{- if eq .Values.tls.mode "strict" }}
+          {{- if or (eq .Values.tls.mode "strict") .Values.standby.role }}
           command:
             - sh
             - -c
             # nginx reads the authorities of the servers only when it starts, and when it gets this signal.
             - |-
+              {{- if .Values.standby.role }}
+              # nginx does not read resolv.conf for the names of single pods.
+              echo resolver $(sed -n 's/^nameserver[[:space:]]*//p' /etc/resolv.conf | sed 's/.*:.*/[&]/') 'valid=2s;' >/tmp/resolver.conf
+              {{- end }}
+              {{- if eq .Values.tls.mode "strict" }}
               (seen=$(cat /servers/ca.crt); while sleep 10; do
                 now=$(cat /servers/ca.crt) && [ "$now" != "$seen" ] && kill -HUP 1 && seen=$now
               done) &
+              {{- end }}
               exec nginx -c /etc/nginx/qdrant/nginx.conf -g "daemon off;"
           {{- else }}
           command: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
@@ -87,9 +100,13 @@ spec:
             {{- end }}
       volumes:
         - name: config
-          configMap: {name: {{ include "qdrant.proxy.name" . | quote }}}
+          {{- /* With a key for each role, no pod of a standby ever loads the configuration of a primary. */}}
+          configMap: {name: {{ include "qdrant.proxy.name" . | quote }}{{ with .Values.standby.role }}, items: [{key: {{ . }}.conf, path: nginx.conf}]{{ end }}}
         - name: tmp
           emptyDir: {}
+        {{- with and $gated (include "qdrant.shepherd.peerVolumes" .) }}
+        {{- . | trim | nindent 8 }}
+        {{- end }}
         {{- if include "qdrant.proxy.tls.shared" . }}
         - name: tls
           secret:

@@ -40,6 +40,10 @@ spec:
             - {name: SHEPHERD_CONFIRM, value: {{ .confirmations | quote }}}
             - {name: SHEPHERD_DRY_RUN, value: {{ .dryRun | quote }}}
             {{- end }}
+            {{- with .Values.standby.role }}
+            - {name: SHEPHERD_ROLE, value: {{ . }}}
+            - {name: SHEPHERD_WRITING_PROXIES, value: "app={{ include "qdrant.name" $ }}-proxy,app.kubernetes.io/instance={{ $.Release.Name }},qdrant-shepherd.io/role!=standby"}
+            {{- end }}
             {{- with .Values.rebalance }}
             - {name: SHEPHERD_STRATEGY, value: {{ .strategy | quote }}}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: {{ .maxConcurrentTransfers | quote }}}

@@ -31,6 +31,22 @@ var alertCases = map[string]struct {
 		fires:  []string{burning(4, "1d", "2h"), burning(2, "3d", "6h")},
 		silent: []string{burning(2, "1d", "2h"), burning(99, "1d", "3d"), burning(99, "2h", "6h")},
 	},
+	"ShepherdStandbyBehind": {
+		fires:  []string{standbyAge("writes", "301x90")},
+		silent: []string{standbyAge("writes", "299x90"), standbyAge("deletes", "301x90")},
+	},
+	"ShepherdStandbyHalted": {
+		fires:  []string{`shepherd_standby_halted{job="shepherd", collection="c"} 1x90`},
+		silent: []string{`shepherd_standby_halted{job="shepherd", collection="c"} 1 0x90`},
+	},
+	"ShepherdStandbyDiffers": {
+		fires:  []string{`shepherd_standby_audits_total{job="shepherd", result="different"} 0x60 1x30`},
+		silent: []string{`shepherd_standby_audits_total{job="shepherd", result="passed"} 0+1x90`},
+	},
+	"ShepherdStandbyNotFollowing": {
+		fires:  []string{`shepherd_standby_following{job="shepherd"} 0x90`, `up{job="shepherd"} 1x90`},
+		silent: []string{`shepherd_standby_following{job="shepherd"} 0 0 1x90`},
+	},
 	"QdrantRecallLow": {
 		fires:  []string{recallOf("0.94x90")},
 		silent: []string{recallOf("0.96x90"), recallOf("0.94x5 0.96x90")},
@@ -602,6 +618,12 @@ func burning(rate int, windows ...string) (series string) {
 		series += "\nshepherd_slo:burn_rate:" + window + `{job="shepherd"} ` + constant(rate)
 	}
 	return series
+}
+
+func standbyAge(kind, samples string) string {
+	return `shepherd_standby_rpo_seconds{job="shepherd", kind="writes"} 300x90
+		shepherd_standby_rpo_seconds{job="shepherd", kind="deletes"} 3600x90
+		shepherd_standby_age_seconds{job="shepherd", collection="c", kind="` + kind + `"} ` + samples
 }
 
 func recallOf(samples string) string {

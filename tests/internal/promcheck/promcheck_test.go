@@ -71,6 +71,7 @@ func TestSelectorsHaveThePlaceholders(t *testing.T) {
 		"qdrant.yaml":     regexp.MustCompile(`job="qdrant"`),
 		"kubernetes.yaml": regexp.MustCompile(`namespace="qdrant",(pod=~"qdrant-pods"|persistentvolumeclaim=~"qdrant-claims"|horizontalpodautoscaler="qdrant-autoscaler")`),
 		"shepherd.yaml":   regexp.MustCompile(`^(shepherd_[a-z_]+|up)\{.*job="shepherd"`),
+		"standby.yaml":    regexp.MustCompile(`^shepherd_standby_\w+\{.*job="shepherd"`),
 		"slo.yaml":        regexp.MustCompile(`^shepherd_slo[\w:]+\{.*job="shepherd"`),
 		"proxy.yaml":      regexp.MustCompile(`^(shepherd_proxy_[a-z_]+|up)\{.*job="shepherd"`),
 	}

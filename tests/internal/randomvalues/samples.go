@@ -6,8 +6,9 @@ import "sigs.k8s.io/yaml"
 // depend on the cluster, or that nearly always contradict others if they are drawn at random.
 var samples = parse(map[string][]string{
 	"collections": {`{}`, `{"a b": {config: {shard_number: 2}}}`},
-	// These need several other values at once. The variants values-applications and values-hardened have them.
+	// These need several other values at once. The variants values-applications, values-hardened and values-standby have them.
 	"auth.tokens": {`{}`}, "audit.ship.enabled": {`false`}, "audit.maxSize": {`null`},
+	"standby.role": {`null`}, "standby.source": {`https://primary.invalid`}, "standby.egress": {`[]`}, "standby.serverVersions": {`[1.19.0]`},
 	"slo.collections": {`{}`}, "slo.recallBudget": {`100Gi`, `1T`}, "proxy.tls.shareServerCertificate": {`false`},
 
 	"global":                  {`{}`, `{imageRegistry: mirror.example.org, imagePullSecrets: [a]}`, `{other: {a: b}}`},

@@ -1,0 +1,14 @@
+{{- include "qdrant.values" . -}}
+{{- if include "qdrant.standby" . }}
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "qdrant.follow.metadata" . | nindent 2 }}
+spec:
+  clusterIP: None
+  {{- include "qdrant.service.families" . | nindent 2 }}
+  selector:
+    {{- include "qdrant.follow.selectorLabels" . | nindent 4 }}
+  ports:
+    - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
+{{- end }}

@@ -1,0 +1,231 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	client "github.com/qdrant/go-client/qdrant"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+// The blocks of commands in standby.md.
+const (
+	setUpStandby = iota
+	switchOver
+	failOver
+	previewRejoin
+	confirmRejoin
+)
+
+// regions are two releases, with a kubeconfig that has a context for each namespace.
+type regions struct {
+	kubeconfig string
+	// primary and standby change places with each switch.
+	primary, standby *deployment
+}
+
+// TestStandby: Given two releases with TLS, of which one follows the other; When the runbook switches over under load, fails over through
+// a cut link, and fails back; Then only the failover loses writes, none from before its printed time, and one token works throughout.
+func TestStandby(t *testing.T) {
+	c := requireCluster(t)
+	requireNetworkPolicy(t, c)
+	requireImages(t, c, images.Nginx, images.Shepherd)
+	r := installRegions(t, c)
+	home, ctx := r.primary, t.Context()
+	request := ledger.Collection("ledger", 2, 2, 1)
+	// With the ledger's own threshold, the optimizers never rest, and no time for the deletes is known.
+	request.OptimizersConfig.IndexingThreshold = new(uint64(8))
+	createCollection(t, home.connect(t, home.keys["api-key"]), request)
+	home.awaitActive(t, "ledger", 2)
+	var token string
+	require.EventuallyWithT(t, func(collect *assert.CollectT) {
+		secret, err := c.CoreV1().Secrets(home.namespace).Get(ctx, "q-qdrant-token-app", metav1.GetOptions{})
+		require.NoError(collect, err)
+		token = string(secret.Data["token"])
+		require.NotEmpty(collect, token)
+	}, timeouts.Rollout, time.Second)
+	ranges := uint64(0)
+	load := func(targets ...string) *disruption {
+		ranges++
+		l, err := ledger.Start(ctx, ledger.Config{Targets: targets, APIKey: token, TLS: home.tls, Collection: "ledger", Range: ranges, Writers: 2, Readers: 1, Rate: 5})
+		require.NoError(t, err)
+		t.Cleanup(func() { l.Stop() })
+		x := &disruption{Ledger: l}
+		x.requireWrites(t, "before")
+		return x
+	}
+	// The clients try both regions, so they write wherever a proxy lets them.
+	switchUnderLoad := func() {
+		x := load(r.primary.grpc[0], r.standby.grpc[0])
+		r.run(t, switchOver)
+		x.requireWrites(t, "after")
+		x.d = r.standby
+		x.judge(t)
+		r.rejoin(t)
+	}
+
+	step(t, "set up", func() {
+		r.run(t, setUpStandby)
+		r.awaitCopy(t)
+		_, err := r.standby.connect(t, token).Count(ctx, &client.CountPoints{CollectionName: "ledger"})
+		require.NoError(t, err)
+	})
+	step(t, "switch over", switchUnderLoad)
+	step(t, "the link is cut and mended", func() {
+		mend := r.cut(t)
+		x := load(r.primary.grpc...)
+		x.Stop()
+		mend()
+		r.awaitCopy(t)
+		x.d = r.standby
+		x.judge(t)
+	})
+	step(t, "fail over", func() {
+		x := load(r.primary.grpc...)
+		r.awaitCopy(t)
+		mend := r.cut(t)
+		x.requireWrites(t, "during")
+		printed := regexp.MustCompile(`ledger: .* deletes since (\S+Z)`).FindStringSubmatch(r.run(t, failOver))
+		require.NotNil(t, printed)
+		since, err := time.Parse(time.RFC3339, printed[1])
+		require.NoError(t, err)
+		x.JudgeRestored(ctx, r.standby.peers(t), since, time.Now()).RequireNoLostWrites(t)
+		mend()
+		r.rejoin(t)
+	})
+	step(t, "fail back", switchUnderLoad)
+}
+
+const appToken = "auth: {tokens: {app: {collections: {ledger: write}}}}"
+
+func installRegions(t *testing.T, c *cluster.Cluster) *regions {
+	t.Helper()
+	file, err := os.ReadFile("../../values/values-standby.yaml")
+	require.NoError(t, err)
+	r := &regions{kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), primary: prepare(t, c), standby: prepare(t, c)}
+	r.standby.keys = r.primary.keys
+	r.standby.writeSecret(t)
+	config, err := clientcmd.LoadFromFile(c.Kubeconfig)
+	require.NoError(t, err)
+	both, peers := []*deployment{r.primary, r.standby}, []int{3, 1}
+	for i, own := range []string{"standby: {role: primary}", "{replicas: 1, collection: {replicationFactor: 1}}"} {
+		d := both[i]
+		d.shepherd = true
+		_, d.grpc = d.exposeProxy(t)
+		d.Install(t, release.Chart, d.values(t, string(file), smallLogs, appToken, own, "proxy: {replicas: 1, workers: 1}",
+			fmt.Sprintf("standby: {interval: 10s, source: 'https://q-qdrant-proxy.%s.svc.cluster.local:6333'}", both[1-i].namespace)))
+		d.admitFollowers(t)
+		config.Contexts[d.namespace] = config.Contexts[config.CurrentContext].DeepCopy()
+		config.Contexts[d.namespace].Namespace = d.namespace
+	}
+	require.NoError(t, clientcmd.WriteToFile(*config, r.kubeconfig))
+	roots := x509.NewCertPool()
+	for i, d := range both {
+		d.WaitReady(t, int32(peers[i]))
+		(&proxied{deployment: d}).awaitProxy(t, 1)
+		ca, err := c.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-qdrant-trust", metav1.GetOptions{})
+		require.NoError(t, err)
+		require.True(t, roots.AppendCertsFromPEM([]byte(ca.Data["ca.crt"])))
+		d.tls = &tls.Config{RootCAs: roots, ServerName: "q-qdrant", MinVersion: tls.VersionTLS12}
+		d.awaitOneCluster(t, peers[i])
+	}
+	return r
+}
+
+// admitFollowers creates the link between the regions.
+func (d *deployment) admitFollowers(t *testing.T) {
+	t.Helper()
+	_, err := d.cluster.NetworkingV1().NetworkPolicies(d.namespace).Create(t.Context(), &networkingv1.NetworkPolicy{
+		ObjectMeta: metav1.ObjectMeta{Name: "link"},
+		Spec: networkingv1.NetworkPolicySpec{
+			PodSelector: metav1.LabelSelector{MatchLabels: proxyLabels},
+			Ingress: []networkingv1.NetworkPolicyIngressRule{{From: []networkingv1.NetworkPolicyPeer{{
+				NamespaceSelector: &metav1.LabelSelector{}, PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "qdrant-follow"}},
+			}}}},
+		},
+	}, metav1.CreateOptions{})
+	require.NoError(t, err)
+}
+
+// cut also replaces the follower, because a policy leaves open connections alone.
+func (r *regions) cut(t *testing.T) (mend func()) {
+	t.Helper()
+	c := r.primary.cluster
+	require.NoError(t, c.NetworkingV1().NetworkPolicies(r.primary.namespace).Delete(t.Context(), "link", metav1.DeleteOptions{}))
+	require.NoError(t, c.CoreV1().Pods(r.standby.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "app=qdrant-follow"}))
+	r.await(t, "the cut", func(s standby.Status) bool { return strings.Contains(s.Problem, "observing the primary") })
+	return func() { r.primary.admitFollowers(t) }
+}
+
+func (r *regions) command(ctx context.Context, script string) *exec.Cmd {
+	command := exec.CommandContext(ctx, "bash", "-ec", strings.NewReplacer(
+		"OLD", r.primary.namespace, "NEW", r.standby.namespace, "oci://REGISTRY/qdrant --version VERSION", chart.Dir()).Replace(script))
+	command.Dir, command.Env, command.WaitDelay = filepath.Dir(r.kubeconfig), append(os.Environ(), "KUBECONFIG="+r.kubeconfig), time.Second
+	return command
+}
+
+func (r *regions) run(t *testing.T, block int) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
+	defer cancel()
+	script := runbook(t, "standby.md")[block]
+	output, err := r.command(ctx, script).CombinedOutput()
+	t.Logf("%s\n%s", script, output)
+	require.NoError(t, err)
+	return string(output)
+}
+
+func (r *regions) rejoin(t *testing.T) {
+	t.Helper()
+	assert.Regexp(t, `ledger: about \d+ points are REPLACED`, r.run(t, previewRejoin))
+	r.run(t, confirmRejoin)
+	r.primary, r.standby = r.standby, r.primary
+	r.awaitCopy(t)
+}
+
+func (r *regions) awaitCopy(t *testing.T) {
+	t.Helper()
+	began := time.Now()
+	r.await(t, "a copy of the ledger and the tokens", func(s standby.Status) bool {
+		return len(s.Collections) == 2 && s.Warnings == nil && s.Collections[0].Deletes.After(began) && s.Collections[1].Deletes.After(began)
+	})
+}
+
+func (r *regions) await(t *testing.T, what string, holds func(standby.Status) bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Rollout)
+	defer cancel()
+	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: 3 * time.Second}, func(ctx context.Context) error {
+		var s standby.Status
+		output, err := r.command(ctx, "kubectl --context NEW exec deploy/q-qdrant-follow -- /shepherd standby status -o json").Output()
+		if err = errors.Join(err, json.Unmarshal(output, &s)); err == nil && !holds(s) {
+			err = errors.New(s.Text())
+		}
+		return err
+	}))
+}
