@@ -134,14 +134,14 @@ image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEP
 package: $(BIN)/.helm-$(HELM_VERSION) ## Package the chart, with the profiles, into dist/.
 	scripts/package.sh dist
 
-publish: preflight-registry package ## Push the images of shepherd and vector, and the chart, to an OCI registry: OCI_REGISTRY=registry.example.org/charts.
+publish: preflight-registry package ## Push the images of shepherd and vector, and the chart, to an OCI registry: OCI_REGISTRY=registry.example.org/charts. COSIGN_KEY=file signs them.
 	scripts/publish.sh "$(OCI_REGISTRY)"
 
 ##@ Release
 
 VERSION ?=
 RELEASE ?= HEAD
-.PHONY: record-release client-version release-artifacts changelog-section registry-login
+.PHONY: record-release client-version release-artifacts changelog-section registry-login release-programs verify-release scan scan-images
 record-release: ## Record what the commit RELEASE offers, so that `make test` holds later versions to it.
 	tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive "$(RELEASE)" | tar -x -C "$$tree"; \
 	TREE=$$tree RELEASE=$$(git show --no-patch --format=%cs-%h "$(RELEASE)^{commit}") go test -tags record -count=1 -timeout 60m -run '^TestRecord$$' ./tests/compatibility
@@ -151,6 +151,18 @@ client-version: ## Make go.mod require the last commit that changed client/, wit
 
 release-artifacts: preflight-tar $(BIN)/.helm-$(HELM_VERSION) ## Build the archives of a release into dist/release. VERSION=v1.2.3 must be the version of the chart.
 	scripts/release.sh "$(VERSION)"
+
+release-programs: ## Install cosign, syft and trivy into bin/. Needs micromamba or conda.
+	scripts/programs.sh $(BIN) cosign=3.0.4 syft=1.44.0 trivy=0.70.0
+
+verify-release: $(BIN)/.helm-$(HELM_VERSION) ## Verify the signatures and SBOMs of VERSION in OCI_REGISTRY, with COSIGN_PUBLIC_KEY or COSIGN_IDENTITY.
+	@scripts/verify-release.sh "$(OCI_REGISTRY)" "$(VERSION)"
+
+scan: $(BIN)/.helm-$(HELM_VERSION) vulncheck ## Run vulncheck, and scan the objects of every profile with trivy.
+	scripts/scan.sh config
+
+scan-images: $(BIN)/.helm-$(HELM_VERSION) ## Scan the images of shepherd, vector, Qdrant and nginx with trivy, which downloads its database.
+	scripts/scan.sh images
 
 changelog-section: ## Print the section of CHANGELOG.md for a release: VERSION=v1.2.3.
 	@scripts/changelog.sh "$(VERSION)"

@@ -1,14 +1,18 @@
 #!/usr/bin/env bash
 # programs.sh DIRECTORY installs the programs that the tests of backups and of the proxy run, unless they are on PATH.
-# They come from conda-forge.
+# They come from conda-forge. programs.sh DIRECTORY NAME=VERSION… installs those instead.
 set -euo pipefail
 directory=${1:?usage: programs.sh DIRECTORY}
 programs='' packages=''
-for pair in nginx=nginx minio=minio-server mc=minio-client age=age age-keygen=age zstd=zstd; do
-  command -v "${pair%=*}" >/dev/null || programs+=" ${pair%=*}" packages+=" ${pair#*=}"
-done
-[ "$(jq . 2>/dev/null <<<9007199254740993)" = 9007199254740993 ] || programs+=" jq" packages+=" jq>=1.7" # older ones round numbers
-command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
+if [ $# -gt 1 ]; then
+  for package in "${@:2}"; do programs+=" ${package%=*}" packages+=" $package"; done
+else
+  for pair in nginx=nginx minio=minio-server mc=minio-client age=age age-keygen=age zstd=zstd; do
+    command -v "${pair%=*}" >/dev/null || programs+=" ${pair%=*}" packages+=" ${pair#*=}"
+  done
+  [ "$(jq . 2>/dev/null <<<9007199254740993)" = 9007199254740993 ] || programs+=" jq" packages+=" jq>=1.7" # older ones round numbers
+  command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
+fi
 [ -n "$programs" ] || exit 0
 
 conda=$(command -v micromamba || command -v conda) || { echo "cannot install$programs: install them, or micromamba or conda" >&2; exit 1; }

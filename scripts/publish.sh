@@ -3,12 +3,14 @@
 # builds the published chart in dist/publish. The files in the repository do not change. For a registry without TLS, set
 # HELM_PUSH_FLAGS=--plain-http. IMAGE_PUSH_FLAGS are additional flags of tools/image. For example, -binary
 # linux/amd64=FILE -binary linux/arm64=FILE pushes existing binaries. VECTOR_PUSH_FLAGS is the same for vector.
+# sign.sh has the variables for signatures.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 registry=${1:-}
 registry=${registry#oci://}
 [ -n "$registry" ] || { echo "make publish: no registry: make publish OCI_REGISTRY=registry.example.org/charts" >&2; exit 2; }
 version=$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml)
+scripts/sign.sh check
 
 image=$registry/qdrant-shepherd
 # shellcheck disable=SC2086 # the flags are words
@@ -17,6 +19,8 @@ digest=$(go run ./tools/image -version "$version" -platform linux/amd64,linux/ar
 vector=$registry/qdrant-vector:${version//+/_}
 # shellcheck disable=SC2086 # the flags are words
 vector+=@$(go run ./tools/image -command vector -version "$version" -platform linux/amd64,linux/arm64 -push "$vector" ${VECTOR_PUSH_FLAGS:-})
+scripts/sign.sh image "$image@$digest" "$version"
+scripts/sign.sh image "$registry/qdrant-vector@${vector##*@}" "$version"
 
 rm -rf dist/publish
 mkdir -p dist/publish
@@ -30,7 +34,8 @@ awk -v image="$image" -v digest="$digest" '
 
 scripts/package.sh dist/publish dist/publish/values.yaml
 # shellcheck disable=SC2086 # the flags are words
-helm push ${HELM_PUSH_FLAGS:-} "dist/publish/qdrant-$version.tgz" "oci://$registry"
+helm push ${HELM_PUSH_FLAGS:-} "dist/publish/qdrant-$version.tgz" "oci://$registry" 2>&1 | tee dist/publish/push.log
+scripts/sign.sh chart "$registry/qdrant@$(sed -n 's/^Digest: //p' dist/publish/push.log)"
 echo "the image of the command vector: $vector"
 echo "the chart's defaults have neither shepherd nor an API key; for production, follow docs/install.md"
 echo "install the chart: helm install q oci://$registry/qdrant --version $version"

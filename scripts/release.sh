@@ -8,6 +8,7 @@ version=${1:-}
 version=${version#v}
 chart=$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml)
 [ "$version" = "$chart" ] || { echo "release: the version \"$version\" differs from that of the chart, $chart" >&2; exit 1; }
+scripts/sign.sh check
 
 out=$PWD/dist/release
 rm -rf "$out"
@@ -16,8 +17,7 @@ scripts/changelog.sh "$version" >"$out/CHANGELOG.md"
 
 staging=$(mktemp -d)
 trap 'rm -rf "$staging"' EXIT
-for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64; do
-  # People run shepherd on their own machines to restore volume snapshots.
+for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64; do
   for command in ./client/cmd/vector ./cmd/shepherd; do
     name=${command##*/}_${version}_${platform/\//_}
     echo "compiling $name"
@@ -32,4 +32,6 @@ for platform in linux/amd64 linux/arm64; do
   go run ./tools/image -version "$version" -platform "$platform" -tag "qdrant-shepherd:$version" -tarball "$out/qdrant-shepherd_${version}_${platform/\//_}.tar"
 done
 scripts/package.sh "$out"
-(cd "$out" && sha256sum -- *.gz *.tar *.tgz >checksums.txt)
+scripts/krew.sh "$out" "$version" >"$out/shepherd.yaml"
+(cd "$out" && sha256sum -- *.gz *.tar *.tgz shepherd.yaml >checksums.txt)
+scripts/sign.sh file "$out/checksums.txt"

@@ -1,5 +1,5 @@
 # Checks that take too long for every change: the oldest and newest versions, fuzzing, the slow tests, arm64 and
-# vulnerable calls.
+# security scans.
 name: nightly
 on:
   schedule:
@@ -70,6 +70,8 @@ jobs:
       - run: make qdrant-binary
       - if: runner.arch == 'X64' # the other runner has no conda
         run: make programs
+      - if: runner.arch == 'X64'
+        run: make release-programs
       - run: make test-all
       - run: make bench-observe
   vulnerabilities:
@@ -80,4 +82,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
-      - run: make vulncheck
+      - run: make release-programs
+      - run: make scan
+      - if: ${{ !cancelled() }}
+        run: make scan-images
