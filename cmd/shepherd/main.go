@@ -1,11 +1,14 @@
 // Command shepherd starts, updates, scales and repairs a Qdrant cluster on Kubernetes without losing a shard. The
-// chart runs it as `start`, `watch` and `tend`; people run the other sub-commands.
+// chart runs it as `start`, `watch` and `tend`; people run the other sub-commands. Under the name kubectl-shepherd, it is a
+// plugin of kubectl.
 package main
 
 import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
+	"strings"
 
 	"k8s.io/klog/v2"
 
@@ -26,7 +29,11 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return command.Run(ctx, version, args, command.Process{
+	start := command.Run
+	if strings.HasPrefix(filepath.Base(os.Args[0]), "kubectl-") {
+		start = command.RunPlugin
+	}
+	return start(ctx, version, args, command.Process{
 		Env: env, In: stdin, Out: stdout, Err: stderr, Connect: kube.Connect, ConnectSnapshots: kube.ConnectSnapshots, Dial: connect.Dial,
 		Logging: klog.SetSlogLogger, // client-go logs with klog
 	})

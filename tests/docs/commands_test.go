@@ -121,6 +121,13 @@ func newPrograms(t *testing.T) programs {
 	}
 	p["/shepherd"] = p["shepherd"]
 	p["kubectl"] = func(t *testing.T, arguments []string) error {
+		if len(arguments) > 0 && arguments[0] == "shepherd" {
+			in, err := command.ParsePlugin(arguments[1:])
+			if err != nil {
+				return err
+			}
+			return p["shepherd"](t, in.Args)
+		}
 		own, inner, _ := strings.Cut(strings.Join(arguments, "\x00"), "\x00--\x00")
 		if err := parsed(cmd.NewDefaultKubectlCommandWithArgs(cmd.KubectlOptions{}), strings.Split(own, "\x00")); err != nil {
 			return err
@@ -221,6 +228,7 @@ func TestCommandsThatDoNotExistAreFound(t *testing.T) {
 		{"kubectl exec deploy/q-shepherd -- /shepherd status -o json", ""},
 		{"kubectl exec deploy/q-shepherd -- /shepherd staus", "staus"},
 		{"kubectl exec deploy/q-shepherd -- /shepherd status --in-short", "unknown flag: --in-short"},
+		{"kubectl shepherd -n NAMESPACE staus", "staus"},
 		{"kubectl rollout pose deploy/q", "pose"},
 		{"kubectl get pods --everywhere", "unknown flag: --everywhere"},
 		{"make test-e2e SUITE=core", ""},

@@ -69,19 +69,19 @@ func TestBackups(t *testing.T) {
 	taken := identity.Newest(t, backups).Summary
 
 	step(t, "verify and prune", func() {
-		assert.Contains(t, drill.shell(t, "", "job verify"), "is verified")
-		assert.Contains(t, d.shell(t, "", "job prune"), "kept 1 backups")
+		assert.Contains(t, drill.shell(t, "", "kubectl shepherd verify"), "is verified")
+		assert.Contains(t, d.shell(t, "", "kubectl shepherd prune"), "kept 1 backups")
 		d.awaitMetric(t, "shepherd_backup_verified_timestamp_seconds", timeouts.Rollout, func(at float64) bool { return int64(at) == taken.Started.Unix() })
 		checked, _, _ := d.command(t.Context(), "check", "--upgrade", "v"+images.Version())
 		assert.Contains(t, checked, "the last verified backup is "+string(taken.ID))
 	})
 
 	step(t, "the drill finds one altered value", func() {
-		d.shell(t, "", "job backup --max-rate 0")
-		assert.Contains(t, drill.shell(t, "", "job verify"), "is verified")
+		d.shell(t, "", "kubectl shepherd backup --max-rate 0")
+		assert.Contains(t, drill.shell(t, "", "kubectl shepherd verify"), "is verified")
 		verifier.Alter(t, backups, showcase.Needle, strings.ToLower(showcase.Needle))
-		assert.Contains(t, drill.shell(t, "", "job verify"), "another fingerprint")
-		assert.Contains(t, d.shell(t, "", "job prune"), `rule "damaged"`)
+		assert.Contains(t, drill.shell(t, "", "! kubectl shepherd verify"), "another fingerprint")
+		assert.Contains(t, d.shell(t, "", "! kubectl shepherd prune"), `rule "damaged"`)
 		d.awaitMetric(t, "shepherd_backup_failed", timeouts.Rollout, func(failed float64) bool { return failed == 2 })
 	})
 
@@ -103,7 +103,7 @@ func TestBackups(t *testing.T) {
 				flags += fmt.Sprint(" --replication-factor ", factor)
 			}
 			blocks := runbook(t, "restore.md")
-			script := strings.ReplaceAll(blocks[0]+strings.Join(blocks[2:5], ""), "job restore", "job restore"+flags)
+			script := strings.ReplaceAll(strings.Join(blocks[:4], ""), "kubectl shepherd restore", "kubectl shepherd restore"+flags)
 			require.Contains(t, target.shell(t, filepath.Dir(identity.File), "PREFIX="+prefix+"\n"+script), "restored 6 collections")
 
 			x.JudgeRestored(t.Context(), target.peers(t), taken.Started, taken.Ended).RequireNoLostWrites(t)

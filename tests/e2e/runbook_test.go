@@ -4,13 +4,17 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -27,13 +31,39 @@ func runbook(t *testing.T, name string) (blocks []string) {
 	return blocks
 }
 
-// shell runs a script in a directory as the runbooks expect it: in the namespace, with the function job of restore.md, and with a key of the store.
+// buildShepherd puts shepherd and its plugin into bin/, which is on the PATH.
+var buildShepherd = sync.OnceValue(func() error {
+	output, err := exec.CommandContext(context.Background(), "bash", "-ec", "cd ../..; go build -ldflags '-s -w' -o bin/ ./cmd/shepherd; ln -sf shepherd bin/kubectl-shepherd").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("building shepherd: %w: %s", err, output)
+	}
+	return nil
+})
+
+// kubeconfigOf writes a kubeconfig that has a context for each release, with the name of its namespace. The first is the current one.
+func kubeconfigOf(t *testing.T, releases ...*deployment) string {
+	t.Helper()
+	config, err := clientcmd.LoadFromFile(releases[0].cluster.Kubeconfig)
+	require.NoError(t, err)
+	require.NoError(t, clientcmd.ResolveLocalPaths(config))
+	for _, d := range releases {
+		config.Contexts[d.namespace] = config.Contexts[config.CurrentContext].DeepCopy()
+		config.Contexts[d.namespace].Namespace = d.namespace
+	}
+	config.CurrentContext = releases[0].namespace
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	require.NoError(t, clientcmd.WriteToFile(*config, path))
+	return path
+}
+
+// shell runs a script in a directory as the runbooks expect it: in the namespace, with the plugin, and with a key of the store.
 func (d *deployment) shell(t *testing.T, directory, script string) string {
 	t.Helper()
+	require.NoError(t, buildShepherd())
 	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
 	defer cancel()
-	command := exec.CommandContext(ctx, "bash", "-ec", `kubectl() { command kubectl --namespace `+d.namespace+` "$@"; }`+"\n"+runbook(t, "restore.md")[1]+script)
-	command.Dir, command.Env, command.WaitDelay = directory, append(os.Environ(), "KUBECONFIG="+d.cluster.Kubeconfig), time.Second
+	command := exec.CommandContext(ctx, "bash", "-ec", script)
+	command.Dir, command.Env, command.WaitDelay = directory, append(os.Environ(), "KUBECONFIG="+kubeconfigOf(t, d)), time.Second
 	for name, value := range objectstore.Keys("restore") {
 		command.Env = append(command.Env, name+"="+value)
 	}

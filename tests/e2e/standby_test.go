@@ -3,12 +3,15 @@
 package e2e
 
 import (
+	"archive/zip"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,14 +25,15 @@ import (
 	"github.com/stretchr/testify/require"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
@@ -119,6 +123,24 @@ func TestStandby(t *testing.T) {
 		r.rejoin(t)
 	})
 	step(t, "fail back", switchUnderLoad)
+	step(t, "a bundle has no key, token or payload", func() {
+		point := clusterapi.Object{"id": 1, "vector": make([]int, 16), "payload": clusterapi.Object{"a": showcase.Needle}}
+		require.NoError(t, r.primary.peers(t)[0].Client.Upsert(ctx, "ledger", point))
+		archive, err := r.command(ctx, "kubectl shepherd --context OLD bundle -").Output()
+		require.NoError(t, err)
+		files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+		require.NoError(t, err)
+		texts := map[string]string{}
+		for _, file := range files.File {
+			text, err := fs.ReadFile(files, file.Name)
+			require.NoError(t, err)
+			texts[file.Name] = string(text)
+			assert.NotRegexp(t, strings.Join([]string{token, home.keys["api-key"], showcase.Needle, "PRIVATE KEY"}, "|"), string(text), file.Name)
+		}
+		for _, name := range []string{"telemetry.yaml", "status.txt", "logs/q-qdrant-0/qdrant.log"} {
+			assert.Contains(t, texts[name], "ledger", "%s; missing: %s", name, texts["missing.txt"])
+		}
+	})
 }
 
 const appToken = "auth: {tokens: {app: {collections: {ledger: write}}}}"
@@ -127,11 +149,11 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 	t.Helper()
 	file, err := os.ReadFile("../../values/values-standby.yaml")
 	require.NoError(t, err)
-	r := &regions{kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), primary: prepare(t, c), standby: prepare(t, c)}
+	r := &regions{primary: prepare(t, c), standby: prepare(t, c)}
 	r.standby.keys = r.primary.keys
 	r.standby.writeSecret(t)
-	config, err := clientcmd.LoadFromFile(c.Kubeconfig)
-	require.NoError(t, err)
+	r.kubeconfig = kubeconfigOf(t, r.primary, r.standby)
+	require.NoError(t, buildShepherd())
 	both, peers := []*deployment{r.primary, r.standby}, []int{3, 1}
 	for i, own := range []string{"standby: {role: primary}", "{replicas: 1, collection: {replicationFactor: 1}}"} {
 		d := both[i]
@@ -140,10 +162,7 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 		d.Install(t, release.Chart, d.values(t, string(file), smallLogs, appToken, own, "proxy: {replicas: 1, workers: 1}",
 			fmt.Sprintf("standby: {interval: 10s, source: 'https://q-qdrant-proxy.%s.svc.cluster.local:6333'}", both[1-i].namespace)))
 		d.admitFollowers(t)
-		config.Contexts[d.namespace] = config.Contexts[config.CurrentContext].DeepCopy()
-		config.Contexts[d.namespace].Namespace = d.namespace
 	}
-	require.NoError(t, clientcmd.WriteToFile(*config, r.kubeconfig))
 	roots := x509.NewCertPool()
 	for i, d := range both {
 		d.WaitReady(t, int32(peers[i]))
@@ -222,7 +241,7 @@ func (r *regions) await(t *testing.T, what string, holds func(standby.Status) bo
 	defer cancel()
 	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: 3 * time.Second}, func(ctx context.Context) error {
 		var s standby.Status
-		output, err := r.command(ctx, "kubectl --context NEW exec deploy/q-qdrant-follow -- /shepherd standby status -o json").Output()
+		output, err := r.command(ctx, "kubectl shepherd --context NEW standby status -o json").Output()
 		if err = errors.Join(err, json.Unmarshal(output, &s)); err == nil && !holds(s) {
 			err = errors.New(s.Text())
 		}

@@ -6,8 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
 	"regexp"
 	"strconv"
 	"strings"
@@ -48,7 +46,6 @@ const smallLogs = "wal: {capacityMb: 4}"
 func TestVolumes(t *testing.T) {
 	c := requireCluster(t)
 	driver := requireCSI(t, c)
-	buildShepherd(t)
 	sized := func(data string) string {
 		return fmt.Sprintf("persistence: {data: {size: %s, storageClass: %s}, snapshots: {size: 500Mi, storageClass: %[2]s}}", data, driver.StorageClass)
 	}
@@ -209,15 +206,6 @@ func requireCSI(t *testing.T, c *cluster.Cluster) cluster.Driver {
 		t.Skipf("SKIP: the cluster has no CSI driver with snapshots and expansion; set %s to a command that installs one into the cluster of KUBECONFIG", cluster.InstallCSIVariable)
 	}
 	return driver
-}
-
-// buildShepherd puts the command onto the path of this test, as a person who restores volume snapshots has it.
-func buildShepherd(t *testing.T) {
-	t.Helper()
-	directory := t.TempDir()
-	output, err := exec.CommandContext(t.Context(), "go", "build", "-o", directory, "../../cmd/shepherd").CombinedOutput()
-	require.NoError(t, err, "%s", output)
-	t.Setenv("PATH", directory+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
 func (d *deployment) status(t *testing.T) string {

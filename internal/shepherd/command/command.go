@@ -37,6 +37,8 @@ type Process struct {
 
 	// exit receives the code of an exitError; it may be nil.
 	exit *int
+	// kubectl is nil unless the process is the plugin.
+	kubectl *kubectlFlags
 }
 
 // exitError is a failure with an exit code of its own.
@@ -51,6 +53,8 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 	code := commandline.Run(ctx, Root(version, process), args, commandline.Streams{In: process.In, Out: process.Out, Err: process.Err})
 	return cmp.Or(*process.exit, code)
 }
+
+const chartGroup = "Commands Run by the Chart"
 
 // Root returns the command with all its sub-commands.
 func Root(version string, process Process) *cobra.Command {
@@ -69,7 +73,9 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("plan", "Show which shards scaling would move, or what blocks it", none, &planOptions{}),
 		cmd("check", "Check that the peers form one working cluster and require the API key", none, &checkOptions{}),
 		cmd("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", optional, &compareOptions{}),
-		cmd("audit", "Search the audit logs of all peers", none, &auditOptions{}))
+		cmd("audit", "Search the audit logs of all peers", none, &auditOptions{}),
+		cmd("telemetry", "Print the telemetry of each pod's server as JSON", none, &telemetryOptions{}),
+		cmd("bundle [FILE]", "Write objects, Events, logs, status and telemetry to a zip archive, without keys (uses your kubeconfig)", optional, &bundleOptions{}))
 	group("Cluster Management Commands",
 		cmd("scale PODS", "Change the number of pods, draining pods before they are removed", optional, &scaleOptions{}),
 		cmd("replace POD", "Drain the peer of a pod, then replace the peer and its volumes", optional, &replaceOptions{}),
@@ -99,7 +105,7 @@ func Root(version string, process Process) *cobra.Command {
 			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
 			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (uses your kubeconfig)", optional, &restoreSnapshotsOptions{}),
 			cmd("reclaim", "Release the volumes that an in-place restore retained, once all pods are ready (uses your kubeconfig)", none, &reclaimVolumesOptions{})))
-	group("Commands Run by the Chart",
+	group(chartGroup,
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
@@ -111,6 +117,9 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
 		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}))
+	if process.kubectl != nil {
+		asPlugin(root)
+	}
 	return root
 }
 

@@ -3,8 +3,10 @@ package command
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"text/tabwriter"
 	"unicode"
@@ -59,4 +61,16 @@ func newTable(to *strings.Builder, header string) *tabwriter.Writer {
 	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, header)
 	return table
+}
+
+// writeNew never replaces a file: that of an earlier repair may have the last copy of its points.
+func writeNew(name string, stdout io.Writer, produce func(io.Writer) error) error {
+	if name == "-" {
+		return produce(stdout)
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fmt.Errorf("%w (name a new file, or - for standard output)", err)
+	}
+	return errors.Join(produce(file), file.Sync(), file.Close())
 }

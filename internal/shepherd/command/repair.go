@@ -2,10 +2,8 @@ package command
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -45,7 +43,7 @@ func (o *repairOptions) run(ctx context.Context, s *session, args []string) erro
 	}
 	var report compare.Report
 	var wrong map[int]bool
-	err = o.write(s.Out, func(to io.Writer) (err error) {
+	err = writeNew(o.save, s.Out, func(to io.Writer) (err error) {
 		report, wrong, err = shard.Save(ctx, cluster, to, right)
 		return err
 	})
@@ -70,16 +68,4 @@ func (o *repairOptions) run(ctx context.Context, s *session, args []string) erro
 		return commandline.ErrReported
 	}
 	return nil
-}
-
-// write never replaces a file: that of an earlier repair may have the last copy of its points.
-func (o *repairOptions) write(stdout io.Writer, produce func(io.Writer) error) error {
-	if o.save == "-" {
-		return produce(stdout)
-	}
-	file, err := os.OpenFile(o.save, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return fmt.Errorf("%w (name a new file, or - for standard output)", err)
-	}
-	return errors.Join(produce(file), file.Sync(), file.Close())
 }

@@ -52,17 +52,22 @@ func Connect() (kubernetes.Interface, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding the API server: %w", err)
 	}
-	return connect(config)
+	return ConnectTo(config)
 }
 
 // ConnectSnapshots returns the clients for volume snapshots. Outside a pod it uses the kubeconfig, as kubectl does: a restore
 // runs before its release exists, and may need the permissions of an administrator.
 func ConnectSnapshots() (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error) {
-	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil).ClientConfig()
+	return ConnectSnapshotsBy(clientcmd.NewNonInteractiveDeferredLoadingClientConfig(clientcmd.NewDefaultClientConfigLoadingRules(), nil))
+}
+
+// ConnectSnapshotsBy is ConnectSnapshots with a given kubeconfig.
+func ConnectSnapshotsBy(loader clientcmd.ClientConfig) (kubernetes.Interface, snapshotclient.SnapshotV1Interface, error) {
+	config, err := loader.ClientConfig()
 	if err != nil {
 		return nil, nil, fmt.Errorf("finding the API server: %w", err)
 	}
-	api, err := connect(config)
+	api, err := ConnectTo(config)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -73,8 +78,8 @@ func ConnectSnapshots() (kubernetes.Interface, snapshotclient.SnapshotV1Interfac
 	return api, snapshots, nil
 }
 
-// connect completes the configuration, and returns its client.
-func connect(config *rest.Config) (kubernetes.Interface, error) {
+// ConnectTo completes the configuration, and returns its client.
+func ConnectTo(config *rest.Config) (kubernetes.Interface, error) {
 	// A pod that starts reads every claim by name; client-go's default limit of 5 requests per second would delay it.
 	config.QPS, config.Burst = 50, 100
 	config.UserAgent = "qdrant-shepherd"

@@ -76,6 +76,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		Node:     object.Spec.NodeName,
 		Zone:     object.Labels[corev1.LabelTopologyZone],
 		Created:  object.CreationTimestamp.Time,
+		Cause:    Diagnose(object),
 		Changed:  changed(object),
 	}
 	if reasons := strings.ReplaceAll(object.Annotations[protocol.AnnotationStopNow], " ", ""); reasons != "" {

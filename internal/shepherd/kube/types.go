@@ -84,9 +84,11 @@ type Pod struct {
 	Crashing bool
 	// Waiting: the kubelet has yet to start the server's container.
 	Waiting bool
-	IP      string
-	Node    string
-	Zone    string
+	// Cause is the result of Diagnose.
+	Cause string
+	IP    string
+	Node  string
+	Zone  string
 	// ZoneUnknown says why the zone could not be read; Zone is empty then.
 	ZoneUnknown string
 	Created     time.Time

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -120,20 +119,8 @@ func sizeOf(path string) (uint64, error) {
 		if err != nil {
 			return err
 		}
-		// The server's files are sparse, so count blocks, not lengths.
-		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-			size += uint64(stat.Blocks) * 512
-		}
+		size += allocated(info)
 		return nil
 	})
 	return size, err
-}
-
-// Space returns how many bytes are free on a volume for others than root, and how many it has.
-func Space(path string) (free, size uint64, err error) {
-	var stat syscall.Statfs_t
-	if err := syscall.Statfs(path, &stat); err != nil {
-		return 0, 0, fmt.Errorf("measuring the free space on the volume: %w", err)
-	}
-	return stat.Bavail * uint64(stat.Bsize), stat.Blocks * uint64(stat.Bsize), nil
 }

@@ -24,6 +24,7 @@ type Status struct {
 	Versions    []string     `json:"versions"`
 	Whole       bool         `json:"whole"`
 	NotWhole    []string     `json:"notWhole,omitempty"`
+	NotReady    []NotReady   `json:"notReady,omitempty"`
 	Peers       []Peer       `json:"peers"`
 	Collections []Collection `json:"collections"`
 	Transfers   []Transfer   `json:"transfers"`
@@ -89,6 +90,8 @@ type Volume struct {
 	Size  int64  `json:"size"`
 	// Used is -1 if it is unknown. Only data volumes are measured.
 	Used int64 `json:"used"`
+	// FileSystem is the size of the file system that Used is of. It exceeds Size where volumes share a disk.
+	FileSystem int64 `json:"fileSystem,omitempty"`
 	// Pending says how the volume differs from its claim template.
 	Pending string `json:"pending,omitempty"`
 }
@@ -107,6 +110,7 @@ type Move struct {
 func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState, o decide.Decision) Status {
 	s := Status{
 		Permit:      permit,
+		NotReady:    notReady(f),
 		At:          p.At,
 		StatefulSet: statefulSet(name, f),
 		Peers:       peers(f, p, o.Goal),
@@ -318,10 +322,10 @@ func transfers(p topology.ClusterState) []Transfer {
 
 // volumes leaves out the claims of pods that were scaled away.
 func volumes(f decide.Snapshot) []Volume {
-	used := map[string]int64{}
+	measured := map[string]kube.Claim{}
 	for _, claim := range f.Claims {
 		if claim.Size > 0 {
-			used[claim.Name] = claim.Size - claim.Free
+			measured[claim.Name] = claim
 		}
 	}
 	list := []Volume{}
@@ -330,8 +334,8 @@ func volumes(f decide.Snapshot) []Volume {
 			continue
 		}
 		volume := Volume{Claim: v.Claim, Class: v.Class, Size: v.Capacity, Used: -1}
-		if bytes, measured := used[v.Claim]; measured {
-			volume.Used = bytes
+		if claim, found := measured[v.Claim]; found {
+			volume.Used, volume.FileSystem = claim.Size-claim.Free, claim.Size
 		}
 		volume.Pending, _ = f.Pending(v)
 		list = append(list, volume)

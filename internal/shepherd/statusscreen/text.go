@@ -35,6 +35,9 @@ func (s Status) Text() string {
 		fmt.Fprintln(out, "not whole:")
 		lines(out, s.NotWhole, mostReasons)
 	}
+	for _, n := range s.NotReady {
+		fmt.Fprintf(out, "%s is not ready: %s\n", n.Pod, n.Cause)
+	}
 	if s.Permit != "" {
 		fmt.Fprintf(out, "%s holds the stop permit\n", s.Permit)
 	}
@@ -91,6 +94,9 @@ func (s Status) volumes(out *strings.Builder) {
 		used := "?"
 		if v.Used >= 0 {
 			used = Size(v.Used)
+		}
+		if v.FileSystem > 2*v.Size && v.Pending == "" {
+			used += " of a shared " + Size(v.FileSystem) + " file system"
 		}
 		if v.Pending != "" || strings.HasPrefix(v.Claim, kube.DataTemplate) {
 			rows = append(rows, []string{v.Claim, cmp.Or(v.Class, "-"), Size(v.Size), used, cmp.Or(v.Pending, "-")})

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/transport/spdy"
 	"k8s.io/streaming/pkg/httpstream"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plugin"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
@@ -33,15 +34,7 @@ func (c *Client) Exec(ctx context.Context, namespace, pod string, command ...str
 func (c *Client) ExecIn(ctx context.Context, namespace, pod, container string, command ...string) (stdout, stderr string, err error) {
 	url := c.CoreV1().RESTClient().Post().Resource("pods").Namespace(namespace).Name(pod).SubResource("exec").
 		VersionedParams(&corev1.PodExecOptions{Container: container, Command: command, Stdout: true, Stderr: true}, scheme.ParameterCodec).URL()
-	websocket, err := remotecommand.NewWebSocketExecutor(c.Config, http.MethodGet, url.String())
-	if err != nil {
-		return "", "", fmt.Errorf("exec in pod %s/%s: %w", namespace, pod, err)
-	}
-	old, err := remotecommand.NewSPDYExecutor(c.Config, http.MethodPost, url)
-	if err != nil {
-		return "", "", fmt.Errorf("exec in pod %s/%s: %w", namespace, pod, err)
-	}
-	executor, err := remotecommand.NewFallbackExecutor(websocket, old, upgradeRefused)
+	executor, err := plugin.NewExecutor(c.Config, url)
 	if err != nil {
 		return "", "", fmt.Errorf("exec in pod %s/%s: %w", namespace, pod, err)
 	}

@@ -1,0 +1,80 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestWhereThePluginRunsACommand(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"status -n a -o json":                      "a/ tend/ false [status -o json]",
+		"--as me -na restore --as b --namespace=c": "c/me /restore false [restore --as b]",
+		"restore --prefix -n":                      "/ /restore false [restore --prefix -n]",
+		"backups":                                  "/ tend/ false [backups]",
+		"backups --prefix p":                       "/ /restore false [backups --prefix p]",
+		"volume-snapshots --context x take":        "/ /volume-snapshots false [volume-snapshots take]",
+		"volume-snapshots restore --statefulset q": "/ / false [volume-snapshots restore --statefulset q]",
+		"standby rejoin status --yes":              "/ follow/ false [standby rejoin status --yes]",
+		"replace q-0":                              "/ tend/ true [replace q-0]",
+		"erase --replay -":                         "/ tend/ true [erase --replay -]",
+		"backup --help":                            "/ / false [backup --help]",
+		"bundle -n a":                              "a/ / false [bundle]",
+		"tend":                                     "the chart runs tend", "backup --dry": "unknown flag", "restore --identity-file -": "no standard input", "backup now": "argument",
+	} {
+		in, err := ParsePlugin(strings.Fields(line))
+		if err != nil {
+			assert.ErrorContains(t, err, want, line)
+			continue
+		}
+		o := in.kubectl.overrides
+		assert.Equal(t, want, fmt.Sprintf("%s/%s %s/%s %t %v", o.Context.Namespace, o.AuthInfo.Impersonate, in.Daemon, in.CronJob, in.Input, in.Args), line)
+	}
+}
+
+func TestThePluginFollowsAJob(t *testing.T) {
+	t.Parallel()
+	const spec = `"spec": {"template": {"spec": {"containers": [{"name": "backup", "args": ["backup"]}]}}}`
+	pod := func(state string) string {
+		return `{"items": [{"status": {"containerStatuses": [{"name": "backup", "state": ` + state + `}]}, "metadata": {"name": "p"}}]}`
+	}
+	const first = "2026-12-01T10:00:00.1Z one\n"
+	// Each request takes the next answer.
+	answers := map[string][]string{
+		"statefulsets": {`{"items": [{}, {}]}`},
+		"cronjobs":     {`{"items": [{"spec": {"jobTemplate": {` + spec + `}}}]}`},
+		"jobs":         {`{"metadata": {"name": "j"}}`},
+		"j":            {`{` + spec + `}`, `{` + spec + `}`, `{` + spec + `, "status": {"conditions": [{"type": "Failed", "status": "True"}]}}`},
+		"pods":         {pod(`{"waiting": {"reason": "ErrImagePull"}}`), pod(`{"running": {}}`), pod(`{"terminated": {"exitCode": 3}}`)},
+		"log":          {first + "2026-12-01T10:00:00.2Z tw", first + "2026-12-01T10:00:00.2Z two\n"},
+	}
+	var mu sync.Mutex
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		if body, _ := io.ReadAll(r.Body); r.Method == http.MethodPost {
+			assert.Contains(t, string(body), "--max-rate=1Mi")
+		}
+		name := path.Base(r.URL.Path)
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = io.WriteString(w, answers[name][0])
+		answers[name] = answers[name][1:]
+	}))
+	defer server.Close()
+	var out, log strings.Builder
+	args := []string{"backup", "--kubeconfig", os.DevNull, "--server", server.URL, "--max-rate=1Mi"}
+	assert.Equal(t, 1, RunPlugin(t.Context(), "", args, Process{Out: &out, Err: &log}))
+	assert.Contains(t, log.String(), "name one with --release")
+	assert.Equal(t, 3, RunPlugin(t.Context(), "", append(args, "--release", "q"), Process{Out: &out, Err: &log}))
+	assert.Equal(t, "one\ntwo\n", out.String())
+	assert.Contains(t, log.String(), "cannot be pulled")
+}

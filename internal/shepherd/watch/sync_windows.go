@@ -1,0 +1,7 @@
+package watch
+
+import (
+	"errors"
+)
+
+func syncVolume(string) error { return errors.ErrUnsupported }
