@@ -114,6 +114,9 @@ func TestTextInAnswersOut(t *testing.T) {
 	s.line("copy v1 v2 --embed text --embed-model large --embed-url " + e.url + "/large")
 	s.refuses("copy v1 v2", "vectors of the model large")
 	s.refuses("promote v2 --alias docs --points 201 --queries bad.jsonl --sample 20", `(?s)FAIL +count.*ok +index.*ok +recall.*FAIL +hits.*still points to v1`)
+	require.NoError(t, os.WriteFile("broken.jsonl", []byte(strings.Repeat(`{"id": 1, "vector": [1, 2]}`+"\n", 2)), 0o600))
+	s.refuses("load broken.jsonl --collection broken", "1 rows are loaded")
+	s.refuses("promote broken --alias docs", "1 points, expected at least 100")
 	s.refuses("promote v2 --alias v1", "cannot be an alias")
 
 	searching, stop := context.WithCancel(t.Context())

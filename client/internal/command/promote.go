@@ -88,6 +88,9 @@ func (o *promoteOptions) promote(ctx context.Context, s *settings, args []string
 			return fmt.Errorf("%s is a collection, so it cannot be an alias: choose another --alias", alias)
 		}
 	}
+	if err := o.expectHalf(ctx, s, db); err != nil {
+		return err
+	}
 	v, err := o.verify(ctx, s, db, args[0])
 	if err != nil {
 		return err
@@ -108,6 +111,21 @@ func (o *promoteOptions) promote(ctx context.Context, s *settings, args []string
 		}
 	}
 	return errors.Join(writeResult(s, o.output, result), v.err())
+}
+
+// expectHalf keeps a load that has failed early from replacing the collection in use.
+func (o *promoteOptions) expectHalf(ctx context.Context, s *settings, db *vector.DB) error {
+	aliases, err := db.Aliases(ctx)
+	if aliases[o.alias] == "" || s.flags.Changed("points") || s.flags.Changed("min-points") {
+		return err
+	}
+	_, info, err := openToRead(ctx, db, aliases[o.alias])
+	if err != nil {
+		return fmt.Errorf("%w; --min-points does without the collection in use", err)
+	}
+	o.minPoints = max(o.minPoints, info.Points/2)
+	s.note("expecting half of the points of collection %s; --min-points changes that", aliases[o.alias])
+	return nil
 }
 
 func (o *promoteOptions) rollback(ctx context.Context, s *settings, _ []string) (err error) {

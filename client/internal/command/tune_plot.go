@@ -25,7 +25,7 @@ func (t tuned) svg() []byte {
 		fmt.Fprintf(&b, `<text x="%.1f" y="%.1f" text-anchor="%s">%s</text>`+"\n", x, y, anchor, html.EscapeString(fmt.Sprintf(format, args...)))
 	}
 	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" width="820" height="480" font-family="sans-serif" font-size="12"><rect width="820" height="480" fill="white"/>` + "\n")
-	text(left, top-25, "start", "%s: recall@%d of %d queries", t.Collection, t.Limit, t.Queries)
+	text(left, top-25, "start", "%s: recall@%d of %d queries; the chosen parameters are red", t.Collection, t.Limit, t.Queries)
 	text((left+right)/2, bottom+42, "middle", "median latency, ms")
 	for i := range ticks + 1 {
 		ms, recall := slowest*float64(i)/ticks, lowest+(1-lowest)*float64(i)/ticks
@@ -46,7 +46,7 @@ func (t tuned) svg() []byte {
 		fmt.Fprintf(&b, `<circle cx="%.1f" cy="%.1f" r="4" fill="%s"><title>%s</title></circle>`+"\n", x(trial.P50), at, color, trial.Params)
 		if trial == t.Trial || min(labelled-at, math.Abs(at-y(t.Recall))) > 12 { // labels must not overlap
 			labelled = at
-			text(x(trial.P50)+8, at+12, "start", "%s", trial.Params)
+			text(x(trial.P50)+8, at+4, "start", "%s", trial.Params)
 		}
 	}
 	b.WriteString("</svg>\n")
