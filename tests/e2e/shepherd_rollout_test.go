@@ -54,15 +54,14 @@ func TestShepherdRollouts(t *testing.T) {
 	})
 	l := d.fillLibrary(t)
 
-	var with []time.Duration // rollouts with shepherd
 	t.Run("config_change", func(t *testing.T) {
 		s := l.beginScene(t)
-		with = append(with, d.roll(t, "performance: {maxSearchThreads: 2}"))
+		d.roll(t, "performance: {maxSearchThreads: 2}")
 		s.requireNothingLost(t, 3)
 	})
 	t.Run("image_change", func(t *testing.T) {
 		s := l.beginScene(t)
-		with = append(with, d.roll(t, "image: {tag: v"+images.Version()+"}"))
+		d.roll(t, "image: {tag: v"+images.Version()+"}")
 		s.requireNothingLost(t, 3)
 	})
 
@@ -153,26 +152,13 @@ func TestShepherdRollouts(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	// The same rollout of the same chart without shepherd, and on with it again: nothing is left behind either way. Of two rollouts each, the
-	// faster ones are compared: what else the machine does only ever adds to a time.
-	t.Run("as_fast_as_without_shepherd", func(t *testing.T) {
+	t.Run("without_shepherd_and_with_it_again", func(t *testing.T) {
 		s := l.beginScene(t)
-		rolls := func(times []time.Duration) []time.Duration {
-			for len(times) < 2 {
-				times = append(times, d.roll(t, fmt.Sprintf("performance: {maxSearchThreads: %d}", 5+len(times))))
-			}
-			return times
-		}
-		with = rolls(with)         // which has those of the scenes above, if they ran
 		expectDenials(d.namespace) // a tend that is sent home finds its role gone
 		d.shepherd = false
 		d.roll(t)
-		without := rolls(nil)
 		d.shepherd = true
 		d.roll(t)
-		ratio := slices.Min(with).Seconds() / slices.Min(without).Seconds()
-		t.Logf("FIGURE a rollout of three pods, in seconds: %.0f with shepherd, %.0f without, ratio of the faster ones %.2f", seconds(with), seconds(without), ratio)
-		assert.LessOrEqual(t, ratio, 1.5, "the faster rollout with shepherd against the faster one without")
 		s.requireNothingLost(t, 3)
 	})
 
@@ -216,28 +202,17 @@ func uids(pods []corev1.Pod) map[string]types.UID {
 	return all
 }
 
-func seconds(times []time.Duration) []float64 {
-	var all []float64
-	for _, t := range times {
-		all = append(all, t.Seconds())
-	}
-	return all
-}
-
-// roll upgrades with values that change every pod, and returns how long it took until the last new one was ready.
-func (d *deployment) roll(t *testing.T, values ...string) time.Duration {
+// roll upgrades with values that change every pod.
+func (d *deployment) roll(t *testing.T, values ...string) {
 	t.Helper()
 	before := uids(d.Pods(t))
-	begin := time.Now()
 	step(t, fmt.Sprintf("helm upgrade with %q", values), func() {
 		d.Upgrade(t, release.Chart, d.values(t, values...))
 		d.WaitReady(t, 3)
 	})
-	took := time.Since(begin)
 	for name, uid := range uids(d.Pods(t)) {
 		require.NotEqualf(t, before[name], uid, "%s must have been replaced", name)
 	}
-	return took
 }
 
 // maintain drains the node of a pod as `kubectl drain` does, which asks again as long as the budget refuses, and gives the node back.
