@@ -70,6 +70,9 @@ func (s Source) Write(ctx context.Context, to io.Writer) (missing []string, err 
 			w.add(ctx, "objects/"+kind+".yaml", func(ctx context.Context) (string, error) { return w.objects(ctx, group, kind, own.LabelSelector) })
 		}
 	}
+	if len(w.names) == 0 {
+		return nil, fmt.Errorf("namespace %s has no object of release %s: check --namespace and --release", s.Namespace, s.Name)
+	}
 	w.add(ctx, "events.txt", w.events)
 	w.add(ctx, "status.txt", w.answer("tend", "status"))
 	w.add(ctx, "status.yaml", w.decoded("status", "--output=json"))

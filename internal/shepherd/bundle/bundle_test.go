@@ -24,10 +24,10 @@ import (
 // planted has the answers of the API server and of tend. All that must not be in the archive has the word "planted".
 var planted = map[string]string{
 	"secrets": `{"items": [{"data": {"api-key": "` + base64.StdEncoding.EncodeToString([]byte("planted-key")) + `"}}]}`,
-	"pods": `{"items": [{"metadata": {"name": "q-0", "annotations": {"kubectl.kubernetes.io/last-applied-configuration": "planted"}},
-		"spec": {"containers": [{"env": [{"name": "ANY", "value": "planted"}, {"name": "SHEPHERD_API_KEY", "value": "planted"}, {"name": "SHEPHERD_ENDPOINT", "value": "https://user:planted@store"}]}]},
+	"pods": `{"items": [{"metadata": {"name": "q-0", "annotations": {"example.org/token": "planted", "kubectl.kubernetes.io/last-applied-configuration": "planted"}},
+		"spec": {"containers": [{"args": ["--password", "planted"], "env": [{"name": "ANY", "value": "planted"}, {"name": "SHEPHERD_API_KEY", "value": "planted"}, {"name": "SHEPHERD_ENDPOINT", "value": "https://user:planted@store"}]}]},
 		"status": {"containerStatuses": [{"name": "qdrant"}, {"name": "shepherd-audit"}, {"name": "of-the-user"}]}}]}`,
-	"configmaps":        `{"items": [{"data": {"a.yaml": "service:\n  api_key: a planted one\n  s3: {\"secret_key\":\"planted\"}\n  max_workers: 7\n"}}]}`,
+	"configmaps":        `{"items": [{"data": {"a.yaml": "service:\n  api_key: a planted one\n  s3: {\"secret_key\":\"planted\"}\n  alt_api_key: |\n    planted\n  max_workers: 7\n"}}]}`,
 	"events":            `{"items": [{"involvedObject": {"name": "q-0"}, "message": "a probe sent planted-key"}, {"involvedObject": {"name": "other"}, "message": "planted"}]}`,
 	"logshepherd-audit": "planted", "logof-the-user": "planted",
 	"logqdrant": `WARN declined: Match("planted")

@@ -7,12 +7,16 @@ import (
 	"strings"
 )
 
-const hidden = "REDACTED"
+const (
+	hidden    = "REDACTED"
+	sensitive = `(?i:api[-_]?key|secret(?:[-_]?access)?[-_]?key|access[-_]?key|password|token|authorization|signature|credential)`
+)
 
 var (
 	// credentials are known by their form, and assignments by their name: the Secrets may be unreadable, or a key may be in the values.
 	credentials = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]+|AGE-SECRET-KEY-[\w-]+|(?s:-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----)`)
-	assignments = regexp.MustCompile(`(?i)((?:api[-_]?key|secret(?:[-_]?access)?[-_]?key|access[-_]?key|password|token|authorization|signature|credential)\\?"?(?:: ?|=)\\?["']?)[^"'\\\n&{\[ ][^"'\\\n&]*`)
+	assignments = regexp.MustCompile(`(` + sensitive + `\\?"?(?:: [|>]-?\s+|: ?|=)\\?["']?)[^"'\\\n&{\[ ][^"'\\\n&]*`)
+	naming      = regexp.MustCompile(sensitive + `$`)
 	passwords   = regexp.MustCompile(`(://)[^/\s:@"]+:[^/\s@"]+`)
 	// The server's errors quote the values of requests. In its JSON logs, those quotation marks are escaped.
 	quotedInJSON = regexp.MustCompile("\\\\\".*\\\\\"|`.*`")
@@ -61,6 +65,9 @@ func (r *redactor) tree(value any, without ...string) any {
 		return r.text(v)
 	case []any:
 		for i := range v {
+			if flag, _ := v[i].(string); strings.HasPrefix(flag, "-") && naming.MatchString(flag) && i+1 < len(v) {
+				v[i+1] = hidden
+			}
 			v[i] = r.tree(v[i], without...)
 		}
 	case map[string]any:
@@ -69,6 +76,9 @@ func (r *redactor) tree(value any, without ...string) any {
 			v["value"] = hidden
 		}
 		for field := range v {
+			if _, text := v[field].(string); text && naming.MatchString(field) {
+				v[field] = hidden
+			}
 			if v[field] = r.tree(v[field], without...); slices.Contains(without, field) {
 				delete(v, field)
 			}

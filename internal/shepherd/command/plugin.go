@@ -184,5 +184,6 @@ func (in *Invocation) run(ctx context.Context, version string, p Process) (int, 
 // asPlugin adapts the help.
 func asPlugin(root *cobra.Command) {
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
-	root.Long = root.Short + ".\n\nEach command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several."
+	root.Long = root.Short + ".\n\nEach command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.\n" +
+		"Put kubectl's --as and --cluster before the command, because some commands have their own."
 }

@@ -29,7 +29,7 @@ func TestWhereThePluginRunsACommand(t *testing.T) {
 		"erase --replay -":                         "/ tend/ true [erase --replay -]",
 		"backup --help":                            "/ / false [backup --help]",
 		"bundle -n a":                              "a/ / false [bundle]",
-		"tend":                                     "the chart runs tend", "backup --dry": "unknown flag", "restore --identity-file -": "no standard input", "backup now": "argument",
+		"tend":                                     "the chart runs tend", "backup --dry": "unknown flag", "restore --identity-file -": "no standard input", "backup now": "usage: ",
 	} {
 		in, err := ParsePlugin(strings.Fields(line))
 		if err != nil {

@@ -36,7 +36,7 @@ func (r Release) RunJob(ctx context.Context, command string, args []string, stre
 		return 0, fmt.Errorf("creating a Job from CronJob %s: %w", cron.Name, err)
 	}
 	w := jobWatch{Release: r, Streams: streams, name: job.Name, shown: map[string]time.Time{}, ended: map[string]bool{}}
-	w.say("Job " + job.Name + " continues if you close the terminal. To cancel it: kubectl delete job " + job.Name + " --namespace " + r.Namespace)
+	w.say("Job " + job.Name + " at " + r.Config.Host + " continues if you close the terminal. To cancel it: kubectl delete job " + job.Name + " --namespace " + r.Namespace)
 	err = wait.Until(ctx, "Job "+job.Name, wait.Options{Every: time.Second}, func(ctx context.Context) error {
 		err := w.look(ctx)
 		if apierrors.IsNotFound(err) || kube.IsDenied(err) {
