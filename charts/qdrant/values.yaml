@@ -323,6 +323,16 @@ rollout:
   # after twice this time.
   # @type: anyDuration
   apiWait: 15s
+  # -- Before a pod restarts, its shards with one replica get a second one, until it is back. That needs three peers.
+  temporaryReplicas:
+    # -- Without them, such shards are unavailable during the restart. A standby makes none.
+    enabled: true
+    # -- Size of such shards in the whole cluster. A pod that has more than its even share stops without copies.
+    # @type: size
+    maxBytes: 256Mi
+    # -- Time after which no more copies begin for a pod. One that has begun may take until `rollout.maxWait`.
+    # @type: duration
+    maxWait: 40s
 
 # -- How shepherd spreads shards over peers. Needs shepherd.
 rebalance:

@@ -40,7 +40,7 @@ suites:
     uses: []
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
-    tests: [TestShepherdRollouts]
+    tests: [TestShepherdRollouts, TestTemporaryReplicas]
     needs: [qdrant-root]
     uses: []
   - name: scaling

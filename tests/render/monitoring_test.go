@@ -193,7 +193,7 @@ func TestEachAlertHasAPage(t *testing.T) {
 		pages[strings.TrimSuffix(filepath.Base(file), ".md")] = string(text)
 	}
 	delete(pages, "README")
-	rule := chart.Render(t, withShepherd+withProxy+withObjectives+`metrics: {prometheusRule: {enabled: true}}`).PrometheusRule(t, chart.Fullname)
+	rule := chart.Render(t, withShepherd+asStandby+withObjectives+`metrics: {prometheusRule: {enabled: true}}`).PrometheusRule(t, chart.Fullname)
 	metrics := map[string][]string{}
 	for _, query := range queries(t, rule) {
 		_, alert, _ := strings.Cut(query.Source, ": ")
@@ -234,7 +234,7 @@ func TestRunbooksCanBeElsewhere(t *testing.T) {
 func alertAnnotations(t *testing.T, values string) map[string]map[string]string {
 	t.Helper()
 	found := map[string]map[string]string{}
-	o := chart.Render(t, withShepherd+withProxy+withObjectives+"metrics: {prometheusRule: {enabled: true"+values+"}}")
+	o := chart.Render(t, withShepherd+asStandby+withObjectives+"metrics: {prometheusRule: {enabled: true"+values+"}}")
 	for _, group := range o.PrometheusRule(t, chart.Fullname).Spec.Groups {
 		for _, rule := range group.Rules {
 			if rule.Alert != "" {

@@ -13,13 +13,13 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
-const asStandby = "{proxy: {only: true}, standby: {role: standby, source: 'https://primary.invalid'}}"
+const asStandby = "proxy: {enabled: true, only: true}\nstandby: {role: standby, source: 'https://primary.invalid'}\n"
 
 func TestAChangeOfTheRole(t *testing.T) {
 	t.Parallel()
 	follows, leads := chart.Render(t, "", chart.Scenario("values-standby.yaml")), chart.Render(t, "standby: {role: primary}", chart.Scenario("values-standby.yaml"))
 	assert.Equal(t, follows.StatefulSet(t, "q-qdrant").Spec.Template, leads.StatefulSet(t, "q-qdrant").Spec.Template, "no server restarts")
-	assert.Contains(t, follows.Deployment(t, "q-qdrant-follow").String(), "SHEPHERD_SERVER_VERSIONS,Value:"+standby.TestedVersion+",")
+	assert.Contains(t, follows.Deployment(t, "q-qdrant-follow").Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: "SHEPHERD_SERVER_VERSIONS", Value: standby.TestedVersion})
 
 	refusing, passing := follows.Deployment(t, "q-qdrant-proxy").Spec.Template, leads.Deployment(t, "q-qdrant-proxy").Spec.Template
 	assert.Equal(t, []string{"await-promotion"}, passing.Spec.InitContainers[0].Args)

@@ -146,6 +146,9 @@ StatefulSet is refused.
     - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
     - {name: SHEPHERD_API_WAIT, value: {{ include "qdrant.duration" .Values.rollout.apiWait }}}
     - {name: SHEPHERD_MAX_WAIT, value: {{ include "qdrant.duration" .Values.rollout.maxWait }}}
+    {{- if .Values.rollout.temporaryReplicas.enabled }}
+    - {name: SHEPHERD_TEMPORARY_REPLICAS_WAIT, value: {{ include "qdrant.duration" .Values.rollout.temporaryReplicas.maxWait }}}
+    {{- end }}
     - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.duration" .Values.rollout.permitFor }}}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}

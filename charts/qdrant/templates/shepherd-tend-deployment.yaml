@@ -58,6 +58,9 @@ spec:
             {{- end }}
             - {name: SHEPHERD_READ_NODES, value: {{ .readNodeZones | quote }}}
             {{- end }}
+            {{- if .Values.rollout.temporaryReplicas.enabled }}
+            - {name: SHEPHERD_TEMPORARY_REPLICAS_BYTES, value: {{ .Values.rollout.temporaryReplicas.maxBytes | quote }}}
+            {{- end }}
             - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: {{ int .Values.compare.requestsPerMinute | quote }}}
             - {name: SHEPHERD_REPAIR_TRANSFERS, value: {{ .Values.compare.repairTransfers | quote }}}
             {{- if eq (include "qdrant.quotas.keeper" .) "shepherd" }}

@@ -24,6 +24,8 @@ func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Mo
 	switch {
 	case !transfers(m.Kind):
 		return ""
+	case m.Why == plan.WhyRestart: // the source may stop before the comparison
+		return clusterapi.StreamRecords
 	case a.Method == KeepSegments && !m.Overwrites:
 	case a.Method != "" && !m.Overwrites:
 		return a.Method

@@ -47,6 +47,7 @@ func (o *tendOptions) addFlags(f *flags) {
 	f.restrict("transfer-method", "", "stream_records", "snapshot", "wal_delta")
 	f.IntVar(&o.loop.Compare.RequestsPerMinute, "compare-requests-per-minute", 0, "rate limit of the background comparison of all replicas; 0: no comparison")
 	f.BoolVar(&o.loop.Compare.Repair, "repair-transfers", true, "repair a replica in which deleted points reappeared after a transfer")
+	f.Var((*size)(&o.settings.TemporaryBytes), "temporary-replicas-bytes", "size of the shards with one replica that get a second one for the restarts of a rollout; 0: none")
 	f.publisher(&o.publisher)
 	o.addTakeOver(f)
 	f.duration(&o.backups.Interval, "list-backups-every", 5*time.Minute, "interval between two listings of the backups and of the volume snapshots")
@@ -144,11 +145,11 @@ func (o *tendOptions) snapshotMonitor(s *session, client *kube.Client, registry 
 
 func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer) reconciler {
 	l := o.loop
-	o.restrict(&l)
 	l.Store, l.Events, l.Registerer, l.Log = client, events, registry, s.log
 	l.Pod, l.Ordinals, l.Settings = client.Names().Pod, o.replicasLimit, o.settings
 	l.Peer = func(pod string) tend.Peer { return peers.Client(pod) }
 	l.Copying = func() bool { return o.backups.Busy() || o.snapshots.Busy() }
+	o.restrict(&l)
 	return reconciler{client, l}
 }
 

@@ -26,6 +26,7 @@ func (o *roleFlags) isStandby() bool { return o.role == "standby" }
 func (o *roleFlags) restrict(loop *tend.Options) {
 	if o.isStandby() {
 		loop.Method, loop.Compare.Repair, loop.Compare.RequestsPerMinute = act.KeepSegments, false, 0
+		loop.Settings.TemporaryBytes = 0
 	}
 }
 

@@ -25,6 +25,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
 	o.addLease(f)
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
+	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
 	f.duration(&o.config.PermitFor, "permit-for", watch.DefaultPermitFor, "how long a stop permit lasts if it is not returned")
 	f.duration(&o.config.Grace, "grace-period", watch.DefaultGrace, "the pod's termination grace period")
 	f.duration(&o.config.MinHold, "prestop", 5*time.Second, "minimum time for which a deleted pod keeps serving requests")

@@ -105,13 +105,15 @@ type Observation struct {
 	Reader func(clusterapi.PeerID) compare.Reader
 	// Copying pauses the walk: the replicas of a restore differ for a while.
 	Copying bool
+	// Stopping are the peers whose pods are being deleted and will come back.
+	Stopping map[clusterapi.PeerID]bool
 }
 
 // Reconcile returns the state after an observation, with the results of the jobs that have ended, and begins the next
 // jobs. They run until the context ends.
 func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State {
 	p := o.Cluster
-	s = s.observe(p, c.settings.Repair)
+	s = s.observe(p, c.settings.Repair).endTemporaries(p, o.Stopping)
 	for l := range lanes {
 		switch r := c.runs[l]; {
 		case r == nil:

@@ -29,6 +29,9 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 		}
 		s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	}
+	if temporary := (plan.Temporary{Shard: m.Shard, From: m.From, To: m.To}); m.Why == plan.WhyRestart && !slices.Contains(s.Temporaries, temporary) {
+		s.Temporaries = append(s.Temporaries, temporary)
+	}
 	s.Transfers = append(s.Transfers, t)
 	return s
 }
@@ -37,7 +40,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 func (s State) observe(p topology.ClusterState, repair bool) State {
 	// Only a quorum can tell that something is gone.
 	quorum, _ := p.Quorum()
-	var next State
+	next := State{Temporaries: s.Temporaries}
 	for _, t := range s.withRecoveries(p).Transfers {
 		shard, _ := p.Shard(t.Shard.Collection, t.Shard.Shard)
 		_, received := shard.On(t.To)

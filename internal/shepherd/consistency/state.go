@@ -22,6 +22,8 @@ const mostRecords = 300
 type State struct {
 	Transfers   []Transfer   `json:"transfers,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
+	// A tend that does not know Temporaries finds them among the pending replacements, and drops one of the two replicas.
+	Temporaries []plan.Temporary `json:"temporaries,omitempty"`
 }
 
 // Transfer is a replica that tend has requested or has seen being recovered.
@@ -55,7 +57,7 @@ func Parse(text string) (s State) {
 }
 
 func (s State) String() string {
-	if len(s.Transfers)+len(s.Differences) == 0 {
+	if len(s.Transfers)+len(s.Differences)+len(s.Temporaries) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(s) // it has only texts, numbers and times
@@ -92,7 +94,9 @@ func (s State) Failed(m plan.Move) bool {
 	return i >= 0 && s.Transfers[i].Stage == plan.Failed
 }
 
-func (s State) clone() State { return State{slices.Clone(s.Transfers), slices.Clone(s.Differences)} }
+func (s State) clone() State {
+	return State{slices.Clone(s.Transfers), slices.Clone(s.Differences), slices.Clone(s.Temporaries)}
+}
 
 // index returns the position of the transfer to a replica, or -1.
 func (s State) index(shard plan.ShardName, to clusterapi.PeerID) int {

@@ -27,6 +27,8 @@ type Settings struct {
 	Untouched []string
 	// DropSurplus says whether to drop all replicas beyond the replication factor, not only those that shepherd made.
 	DropSurplus bool
+	// TemporaryBytes bounds the shards that get temporary replicas in one rollout; 0 means none.
+	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
 	Quotas *clusterapi.Quotas
 }
@@ -57,7 +59,10 @@ func Next(f Snapshot, p topology.ClusterState, h History, s Settings) Decision {
 	if f.StatefulSet.Paused {
 		d.Held, d.Paused = "paused by the annotation on the StatefulSet", true
 	}
+	stops := waitingStops(f, p, s)
+	d.Goal.Restarting = restarting(stops)
 	d.Plan = plan.Make(p, d.Goal)
+	d.Tasks = append(d.Tasks, answerStops(f, stops, d.Plan.Moves)...)
 	d.Notes = append(d.Notes, blocks(d.Goal, d.Plan.Blocked)...)
 	return d
 }

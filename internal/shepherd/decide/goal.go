@@ -18,7 +18,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 		Leaving: map[clusterapi.PeerID]bool{}, Running: map[clusterapi.PeerID]bool{}, Lost: map[clusterapi.PeerID]bool{}, Targets: map[clusterapi.PeerID]bool{},
 		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, PendingReplacements: f.PendingReplacements,
 		Avoid: h.Avoid, Room: room(f, p, h), Full: map[clusterapi.PeerID]bool{}, Relieve: h.Relieve, Filled: h.Filled,
-		Received: f.Comparisons.Received(), Differing: f.Comparisons.Differing(),
+		Received: f.Comparisons.Received(), Differing: f.Comparisons.Differing(), Temporaries: f.Comparisons.Temporaries,
 	}
 	for _, m := range p.Members {
 		w.Full[m.ID] = m.Quota.Full() != ""

@@ -105,7 +105,7 @@ func heldStops(f Snapshot, now time.Time) []Note {
 	var notes []Note
 	for _, claim := range f.Claims {
 		held := claim.HeldStop
-		if pod, found := f.Pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && now.Sub(held.At) < 2*time.Minute {
+		if pod, found := f.Pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && held.Reason != protocol.HeldForCopies && now.Sub(held.At) < 2*time.Minute {
 			notes = append(notes, Note{Reason: StopHeld, Subject: pod.Name + " " + held.Reason, Text: fmt.Sprintf(
 				"the stop of pod %s is held for at most %s more: %s; the pod annotation %s=%s overrides that",
 				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, protocol.AnnotationStopNow, held.Reason)})

@@ -160,6 +160,7 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 		Survivor:   protocol.ParseSurvivor(object.Annotations[protocol.AnnotationSurvivor]),
 		Forced:     protocol.ParseForcedStop(object.Annotations[protocol.AnnotationForcedStop]),
 		HeldStop:   protocol.ParseHeldStop(object.Annotations[protocol.AnnotationHeldStop]),
+		CopiedFor:  object.Annotations[protocol.AnnotationCopiedFor],
 		Isolation:  protocol.ParseIsolation(object.Annotations[protocol.AnnotationIsolation]),
 
 		Certificates: certs.ParseReport(object.Annotations[protocol.AnnotationCertificates]),

@@ -132,6 +132,7 @@ type Claim struct {
 	// So are these.
 	Isolation     protocol.Isolation
 	UnfencedUntil time.Time
+	CopiedFor     string
 }
 
 // Marked reports whether a cluster was formed on the claim's volume.

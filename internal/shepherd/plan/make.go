@@ -27,6 +27,7 @@ func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 	}
 	d := newDraft(p, w)
 	d.finishTransfers()
+	d.keepTemporaries()
 	// A pass can enable moves of the next one: a lost replica can be dropped once a leaving peer's only Active
 	// replica has moved.
 	for range passes {
@@ -41,6 +42,7 @@ func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 			break
 		}
 	}
+	d.addTemporaries()
 	if len(d.moves) == 0 {
 		d.balance(balancing)
 	}
@@ -56,6 +58,7 @@ const rounds = 6
 func Ahead(p topology.ClusterState, w Goal) (Plan, topology.ClusterState) {
 	var whole Plan
 	p, w.PendingReplacements = clone(p), w.PendingReplacements.Clone()
+	w.Temporaries = nil // they end by themselves
 	for range rounds {
 		next := plan(p, w, math.MaxInt)
 		whole.Blocked = next.Blocked
@@ -66,7 +69,7 @@ func Ahead(p topology.ClusterState, w Goal) (Plan, topology.ClusterState) {
 			apply(&p, m)
 			w.PendingReplacements.Add(m)
 		}
-		w.Received = nil
+		w.Received, w.Restarting = nil, nil
 		whole.Moves = append(whole.Moves, next.Moves...)
 	}
 	return whole, p

@@ -52,6 +52,9 @@ type Goal struct {
 	// to differ: none of those is dropped as surplus.
 	Received  []Received
 	Differing map[ShardName]bool
+	// Restarting are peers whose stops wait for temporary replicas. Temporaries are those that exist.
+	Restarting  map[clusterapi.PeerID]bool
+	Temporaries []Temporary
 	// Room is the space on the data volumes of peers. Full are peers whose server accepts no more data, by its own
 	// word.
 	Room map[clusterapi.PeerID]Room
@@ -116,6 +119,7 @@ const (
 	WhyDrain   = "drain"
 	WhyForget  = "forget"
 	WhyBalance = "balance"
+	WhyRestart = "restart"
 )
 
 // Kinds returns all kinds of moves.
@@ -125,11 +129,11 @@ func Kinds() []Kind { return []Kind{ReplicateShard, MoveShard, DropReplica, Remo
 func (k Kind) Whys() []string {
 	switch k {
 	case ReplicateShard:
-		return []string{WhyRepair, WhyDrain}
+		return []string{WhyRepair, WhyDrain, WhyRestart}
 	case MoveShard:
 		return []string{WhyDrain, WhyBalance}
 	case DropReplica:
-		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance}
+		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance, WhyRestart}
 	case RemovePeer:
 		return []string{WhyForget}
 	case Abandon:

@@ -52,6 +52,8 @@ const (
 	AnnotationForcedStop = "qdrant-shepherd.io/forced-stop"
 	// AnnotationHeldStop on a data claim: why the stop of its pod waits; see HeldStop.
 	AnnotationHeldStop = "qdrant-shepherd.io/held-stop"
+	// AnnotationCopiedFor on a data claim: the UID of the pod for whose stop tend has made all temporary replicas that it will make.
+	AnnotationCopiedFor = "qdrant-shepherd.io/copied-for"
 	// AnnotationStopNow on a pod: the reasons, separated by commas, for which its stop must no longer be held; see
 	// package watch.
 	AnnotationStopNow = "qdrant-shepherd.io/stop-now"
@@ -76,6 +78,9 @@ func (r Restored) String() string {
 	text, _ := json.Marshal(r) // it has only texts and numbers
 	return string(text)
 }
+
+// HeldForCopies as the reason of a HeldStop asks tend for temporary replicas.
+const HeldForCopies = "copies"
 
 // HeldStop is a stop that waits. The sidecar writes it again twice a minute as long as that lasts.
 type HeldStop struct {

@@ -23,7 +23,7 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 		l.comparisons = new(l.snapshot.Comparisons)
 	}
 	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
-		Cluster: p, Began: began, Copying: l.history.Copying,
+		Cluster: p, Began: began, Copying: l.history.Copying, Stopping: l.snapshot.StoppingPeers(p),
 		Reader: func(id clusterapi.PeerID) compare.Reader { return l.options.Peer(l.pods[id]) },
 	})
 	l.snapshot.Comparisons = *l.comparisons
@@ -48,7 +48,7 @@ func (l *loop) storeComparisons(ctx context.Context, s consistency.State) error 
 // storeTransfer stores the transfer of a move before it begins, and returns the comparisons that hold if it does begin.
 // Without the ConfigMap, nothing begins that ends with the loss of an Active replica.
 func (l *loop) storeTransfer(ctx context.Context, p topology.ClusterState, m plan.Move) (*consistency.State, error) {
-	destructive := m.Kind == plan.MoveShard || m.Kind == plan.ReplicateShard && m.Overwrites || m.Kind == plan.DropReplica && p.Live(m.From)
+	destructive := m.Kind == plan.MoveShard || m.Why == plan.WhyRestart || m.Kind == plan.ReplicateShard && m.Overwrites || m.Kind == plan.DropReplica && p.Live(m.From)
 	switch {
 	case l.comparisons == nil && destructive:
 		return nil, errors.New("it is unknown which replicas have yet to be compared: " + l.snapshot.NoState)

@@ -207,7 +207,7 @@ func (w *fixture) AnnotateClaim(_ context.Context, ordinal int, annotations map[
 	w.changes++
 	for key, value := range annotations {
 		id := clusterapi.PeerID(0)
-		if value != nil && key != protocol.AnnotationVersion {
+		if value != nil && key != protocol.AnnotationVersion && key != protocol.AnnotationCopiedFor {
 			if _, err := fmt.Sscan(*value, &id); err != nil {
 				return err
 			}
@@ -219,6 +219,8 @@ func (w *fixture) AnnotateClaim(_ context.Context, ordinal int, annotations map[
 			claim.Drained = id
 		case protocol.AnnotationRetired:
 			claim.Retired = id
+		case protocol.AnnotationCopiedFor:
+			claim.CopiedFor = *value
 		case protocol.AnnotationVersion:
 			claim.Version = serverversion.Parse(*value)
 		default:

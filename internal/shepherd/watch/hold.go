@@ -176,15 +176,20 @@ const reportAfter = 15 * time.Second
 // reportHold writes on the claim what a stop waits for, where tend and people read it.
 func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVerdict) {
 	known := string(v.Reason) == s.reported.Reason && time.Since(s.reported.At) < sayAgain
-	if known || c.Held < reportAfter || v.Reason == ForMinHold || c.APIAway > 0 || c.PermitAway > 0 {
+	if known || c.Held < reportAfter && v.Reason != ForCopies || v.Reason == ForMinHold || c.APIAway > 0 || c.PermitAway > 0 {
 		return
 	}
 	longest := c.lastMoment()
 	if v.Reason == ForShards || v.Reason == ForVoters || v.Reason == ForTrial {
 		longest = c.waiver()
 	}
+	if v.Reason == ForCopies {
+		longest = c.copyDeadline()
+	}
 	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest)}
-	w.tell(ctx, protocol.AnnotationHeldStop, s.reported.String())
+	if !w.tell(ctx, protocol.AnnotationHeldStop, s.reported.String()) && v.Reason == ForCopies {
+		s.reported = protocol.HeldStop{} // it is a request, so it is repeated at once
+	}
 }
 
 // countStop records the stop on the volume and then on its claim, as start records starts: from then on an earlier

@@ -69,6 +69,8 @@ type Options struct {
 	// MinHold is how long a pod keeps answering after it was deleted, because proxies and clients notice that later
 	// (preStopSeconds).
 	MinHold time.Duration
+	// CopyWait bounds the wait for temporary replicas; with 0, none are asked for.
+	CopyWait time.Duration
 	// PermitFor is how long a permit lasts if it is not given back.
 	PermitFor time.Duration
 	// APIWait is how long a hold waits for an API server that does not answer, before it decides from the state of
@@ -108,7 +110,7 @@ const roundTime = 2 * time.Minute
 const StopTime = time.Minute
 
 func (o Options) limits() Limits {
-	return Limits{MinHold: o.MinHold, MaxWait: o.MaxWait, Grace: o.Grace, APIWait: o.APIWait, PermitFor: o.PermitFor}
+	return Limits{MinHold: o.MinHold, MaxWait: o.MaxWait, Grace: o.Grace, APIWait: o.APIWait, PermitFor: o.PermitFor, CopyWait: o.CopyWait}
 }
 
 // renewEvery returns how often the permit is renewed while this pod holds it.

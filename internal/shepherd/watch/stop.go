@@ -55,6 +55,7 @@ type Limits struct {
 	Grace     time.Duration
 	APIWait   time.Duration
 	PermitFor time.Duration
+	CopyWait  time.Duration
 }
 
 // StopCase holds everything that decides whether a pod may stop.
@@ -318,6 +319,9 @@ func (c StopCase) restart() StopVerdict {
 	if quorum, _ := c.Picture.Quorum(); quorum && c.Self.Peer != 0 && !c.Picture.Joined(c.Self.Peer) {
 		return release(Removed, "peer %s is not a member of the cluster, so stopping it loses nothing", c.Self.Peer)
 	}
+	if c.awaitsCopies() {
+		return hold(ForCopies, "waiting up to %s for shepherd tend to give the shards with one replica a temporary second one", c.copyDeadline())
+	}
 	waits := c.waitsForPeers()
 	if c.heals() {
 		waits = release(Heals, "the consensus has stopped here, and no majority's works; a restart starts it again, and this pod holds the stop permit")
@@ -361,6 +365,11 @@ func (c StopCase) waitsForPeers() StopVerdict {
 	}
 	if why := c.onTrial(); why != "" {
 		return hold(ForTrial, "%s", why)
+	}
+	for _, r := range c.Picture.Replicas(c.Self.Peer) {
+		if shard, _ := c.Picture.Shard(r.Collection, r.Shard); len(shard.Replicas) == 1 {
+			return release(Permitted, "this pod holds the stop permit; its shards with one replica got no temporary one within rollout.temporaryReplicas, and are unavailable until it is back")
+		}
 	}
 	return release(Permitted, "every shard has a copy on another peer, and this pod holds the stop permit")
 }

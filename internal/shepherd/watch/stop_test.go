@@ -39,6 +39,11 @@ func TestMayStop(t *testing.T) {
 	}
 	stopNow := func(reasons ...string) edit { return func(c *StopCase) { c.OwnPod.StopNow = reasons } }
 	permitted := func(c *StopCase) { c.Permitted = true }
+	single := func(c *StopCase) {
+		c.Picture = newFixture(3).shard(0, active).draw()
+		c.Picture.Collections[0].ReplicationFactor = 1
+		c.OwnPod.UID, c.Claim.Name, c.Limits.CopyWait, c.Permitted = "p", "claim", c.Held+time.Second, true
+	}
 	for _, c := range []struct {
 		name    string
 		edits   []edit
@@ -59,6 +64,11 @@ func TestMayStop(t *testing.T) {
 		{name: "and has run for a while", edits: []edit{permitted, picture(well().version(2, "1.19.0", 40*time.Second))}, release: true, reason: Permitted},
 		{name: "and is not the only one", edits: []edit{permitted, picture(well().version(2, "1.19.0", time.Minute).version(1, "1.19.0", time.Second))},
 			release: true, reason: Permitted},
+
+		{name: "an only replica waits for a temporary one", edits: []edit{single}, reason: ForCopies},
+		{name: "until tend answers", edits: []edit{single, func(c *StopCase) { c.Claim.CopiedFor = "p" }}, release: true, reason: Permitted},
+		{name: "for this pod", edits: []edit{single, func(c *StopCase) { c.Claim.CopiedFor = "earlier" }}, reason: ForCopies},
+		{name: "or does not answer in time", edits: []edit{single, func(c *StopCase) { c.Held += time.Second }}, release: true, reason: Permitted},
 
 		{name: "namespace ends", edits: []edit{func(c *StopCase) { c.StatefulSet.NamespaceEnding, c.Held = true, 0 }}, release: true, reason: Gone},
 		{name: "StatefulSet gone", edits: []edit{func(c *StopCase) { c.StatefulSet, c.Held = kube.StatefulSet{Gone: true}, 0 }}, release: true, reason: Gone},

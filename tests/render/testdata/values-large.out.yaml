@@ -2743,6 +2743,7 @@ spec:
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
+            - {name: SHEPHERD_TEMPORARY_REPLICAS_BYTES, value: "256Mi"}
             - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "60"}
             - {name: SHEPHERD_REPAIR_TRANSFERS, value: "true"}
             - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":90}"}
@@ -3633,6 +3634,7 @@ spec:
             - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
             - {name: SHEPHERD_API_WAIT, value: 15s}
             - {name: SHEPHERD_MAX_WAIT, value: 1800s}
+            - {name: SHEPHERD_TEMPORARY_REPLICAS_WAIT, value: 40s}
             - {name: SHEPHERD_PERMIT_FOR, value: 300s}
             - {name: SHEPHERD_GRACE_PERIOD, value: "10800s"}
             - {name: SHEPHERD_PRESTOP, value: "10s"}

@@ -1,0 +1,53 @@
+package consistency
+
+import (
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// endTemporaries forgets the temporary replicas that are gone or are wanted by now. Where the original is back, it records a move to it
+// that only lacks its comparison.
+func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.PeerID]bool) State {
+	if quorum, _ := p.Quorum(); !quorum || p.Unreported || len(s.Temporaries) == 0 {
+		return s
+	}
+	next := s.clone()
+	next.Temporaries = nil
+	for _, t := range s.Temporaries {
+		over := s.over(p, t)
+		if !over {
+			next.Temporaries = append(next.Temporaries, t)
+		}
+		// The server would recover a failed copy again and again, and the stop would wait for that.
+		if i := next.index(t.Shard, t.To); i >= 0 && !over && stopping[t.From] && next.Transfers[i].Stage == plan.Copying && next.Transfers[i].Method != clusterapi.StreamRecords {
+			next.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
+		}
+		back := restartMove(p, t.Shard, t.To, t.From, plan.Comparing)
+		toOriginal := func(other Transfer) bool { return other.Shard == t.Shard && other.To == t.From }
+		switch {
+		case over || stopping[t.From] || !back.job(p).possible(p):
+			next.Transfers = slices.DeleteFunc(next.Transfers, func(other Transfer) bool { return toOriginal(other) && other.Why == plan.WhyRestart })
+		// The receiver of a whole replica has its own comparison first, and may be repaired.
+		case !s.Differing()[t.Shard] && !slices.ContainsFunc(next.Received(), func(r plan.Received) bool { return r.Shard == t.Shard }):
+			next.Transfers = append(slices.DeleteFunc(next.Transfers, toOriginal), back)
+		}
+	}
+	return next
+}
+
+func restartMove(p topology.ClusterState, shard plan.ShardName, from, to clusterapi.PeerID, stage plan.Stage) Transfer {
+	return Transfer{Received: plan.Received{Shard: shard, From: from, To: to, Why: plan.WhyRestart, Stage: stage}, Since: p.At, Method: clusterapi.StreamRecords, NoRepair: true}
+}
+
+func (s State) over(p topology.ClusterState, t plan.Temporary) bool {
+	shard, found := p.Shard(t.Shard.Collection, t.Shard.Shard)
+	_, original := shard.On(t.From)
+	_, second := shard.On(t.To)
+	wanted := slices.ContainsFunc(p.Collections, func(c topology.Collection) bool {
+		return c.Name == t.Shard.Collection && !c.Keyed && c.ReplicationFactor > 1
+	})
+	return wanted || (!found || shard.Agreed) && (!original || !second) && s.index(t.Shard, t.To) < 0
+}

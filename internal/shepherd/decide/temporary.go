@@ -1,0 +1,96 @@
+package decide
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+// StoppingPeers returns the peers whose pods are being deleted and will come back.
+func (f Snapshot) StoppingPeers(p topology.ClusterState) map[clusterapi.PeerID]bool {
+	stopping := map[clusterapi.PeerID]bool{}
+	for _, m := range p.Members {
+		if pod, _ := f.Pod(m.Ordinal); pod.Deleting && m.Ordinal < f.StatefulSet.Replicas && p.Joined(m.ID) {
+			stopping[m.ID] = true
+		}
+	}
+	return stopping
+}
+
+// waitingStop is a stop that waits for tend's answer about temporary replicas.
+type waitingStop struct {
+	peer clusterapi.PeerID
+	pod  kube.Pod
+	// single counts the shards that have their only replica there. refusal says why they get no second one.
+	single  int
+	refusal string
+}
+
+func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []waitingStop) {
+	for _, id := range slices.Sorted(maps.Keys(f.StoppingPeers(p))) {
+		m, _ := p.Member(id)
+		pod, _ := f.Pod(m.Ordinal)
+		claim, _ := f.claim(m.Ordinal)
+		if held := claim.HeldStop; held.Pod != pod.UID || held.Reason != protocol.HeldForCopies || claim.CopiedFor == pod.UID || p.At.After(held.Until) {
+			continue
+		}
+		stop, bytes, unknown := waitingStop{peer: id, pod: pod}, int64(0), false
+		for _, r := range p.Replicas(id) {
+			if shard, _ := p.Shard(r.Collection, r.Shard); len(shard.Replicas) == 1 {
+				stop.single, bytes, unknown = stop.single+1, bytes+r.Bytes, unknown || r.Bytes < 0
+			}
+		}
+		// Copying only some would not help: writes to a collection wait for any of its shards.
+		switch {
+		case s.TemporaryBytes == 0:
+			stop.refusal = "they are turned off, as on a standby"
+		case unknown:
+			stop.refusal = "their size is unknown"
+		case time.Duration(stop.single)*time.Second > claim.HeldStop.Until.Sub(p.At): // a copy takes a second at least
+			stop.refusal = "too little is left of rollout.temporaryReplicas.maxWait"
+		case bytes > s.TemporaryBytes/int64(f.StatefulSet.Replicas):
+			stop.refusal = "its shards exceed its share of rollout.temporaryReplicas.maxBytes"
+		}
+		stops = append(stops, stop)
+	}
+	return stops
+}
+
+func restarting(stops []waitingStop) map[clusterapi.PeerID]bool {
+	peers := map[clusterapi.PeerID]bool{}
+	for _, stop := range stops {
+		peers[stop.peer] = stop.refusal == ""
+	}
+	return peers
+}
+
+// answerStops lets the pods stop for which nothing is left to copy or to compare. A pod that holds a temporary replica waits for its end:
+// once that replica has missed a write, nothing can check the original.
+func answerStops(f Snapshot, stops []waitingStop, moves []plan.Move) (tasks []Task) {
+	for _, stop := range stops {
+		planned := slices.ContainsFunc(moves, func(m plan.Move) bool { return m.Why == plan.WhyRestart && m.From == stop.peer })
+		pending := slices.ContainsFunc(f.Comparisons.Temporaries, func(t plan.Temporary) bool {
+			return t.To == stop.peer && !f.Comparisons.Differing()[t.Shard] || t.From == stop.peer && slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.Shard == t.Shard })
+		})
+		if planned || pending {
+			continue
+		}
+		text := describe("letting pod %s stop: each of its shards has another replica", stop.pod.Name)
+		if stop.single > 0 {
+			text = describe("letting pod %s stop without temporary replicas of %d shards: %s", stop.pod.Name, stop.single, cmp.Or(stop.refusal, "no peer is ready and has room for them"))
+		}
+		tasks = append(tasks, answerStop{annotateClaim{stop.pod.Ordinal, map[string]*string{protocol.AnnotationCopiedFor: &stop.pod.UID}, text}})
+	}
+	return tasks
+}
+
+type answerStop struct{ annotateClaim }
+
+func (answerStop) Reason() string { return "TemporaryReplicas" }
