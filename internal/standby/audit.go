@@ -70,7 +70,7 @@ func (c *cycle) copyAudited(ctx context.Context, s shardName) (record, error) {
 	if unread != nil {
 		c.Log.WarnContext(ctx, "auditing "+s.String()+": "+unread.Error())
 		c.board.audited("failed")
-		return rec, nil
+		return rec, nil //nolint:nilerr // the copy has worked
 	}
 	if a.suspects = suspects; !faulty {
 		c.audits[s.collection] = a

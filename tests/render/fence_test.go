@@ -1,6 +1,7 @@
 package render
 
 import (
+	"errors"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -35,6 +37,22 @@ func TestAFenceEndsTheServerAndKeepsTheContainer(t *testing.T) {
 	require.Eventually(t, func() bool { return strings.Count(p.stderr.String(), "is fenced") == 2 }, wait, 5*time.Millisecond)
 	p.terminate(t)
 	assert.NoError(t, <-p.done, "a fenced pod stops at once")
+}
+
+func TestADrainOutlastsAFence(t *testing.T) {
+	t.Parallel()
+	p := underShepherd(t, "q-qdrant-0", `trap 'exit 0' TERM; touch running; echo "runs" >&2; while :; do /bin/sleep 0.01; done`)
+	file, stop := filepath.Join(p.dir, "shepherd", fence.File), filepath.Join(p.dir, "shepherd", watch.StopFile)
+	p.sleeps(t, "0.5")
+	p.start(t).says(t, "runs")
+	require.NoError(t, os.WriteFile(stop, []byte("9999999999 draining\n"), 0o600))
+	p.terminate(t)
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	p.says(t, "the server is fenced")
+	require.NoError(t, os.Remove(file))
+	require.Eventually(t, func() bool { return strings.Count(p.stderr.String(), "runs\n") == 2 }, wait, 5*time.Millisecond)
+	require.NoError(t, errors.Join(os.WriteFile(stop+".new", []byte("1 drained\n"), 0o600), os.Rename(stop+".new", stop)))
+	assert.NoError(t, <-p.done)
 }
 
 func TestTheLivenessProbeOfAServerThatCanBeFenced(t *testing.T) {

@@ -17,8 +17,9 @@ const sayAgain = 30 * time.Second
 
 // stop is one stop of the server: from the first request to hold it until another process of the server runs.
 type stop struct {
-	began time.Time
-	told  asked // the latest answers of the API server
+	began  time.Time
+	told   asked // the latest answers of the API server
+	fenced bool
 	// permitted is true if the pod holds the stop permit, which it last took at renewed.
 	permitted bool
 	renewed   time.Time
@@ -237,7 +238,10 @@ func (w *watcher) gather(ctx context.Context, s *stop, reports bool) StopCase {
 	}
 	seen, _ := w.seen()
 	now := time.Now()
+	fenced, _ := w.fence.Fenced()
+	s.fenced = s.fenced || fenced
 	return StopCase{
+		Fenced:  s.fenced,
 		Held:    now.Sub(s.began),
 		Limits:  w.options.limits(),
 		Pod:     w.options.Pod,

@@ -81,6 +81,8 @@ type StopCase struct {
 	Denied time.Duration
 	// KeyRefused is how long the server has refused the API key; 0 if it does not.
 	KeyRefused time.Duration
+	// Fenced is true if the server was fenced at any time during this stop.
+	Fenced bool
 	// Permitted is true if the pod holds the stop permit.
 	Permitted bool
 	// ListsOnly is true if the peers were not asked for their shards. Nothing is released on such a picture.
@@ -241,6 +243,9 @@ func (c StopCase) decide() StopVerdict {
 		return c.leave()
 	case c.APIAway > 0 && c.APIAway < c.Limits.APIWait:
 		return hold(ForKubernetes, "the API server does not answer, so it is unknown why this pod stops; waiting up to %s for it", c.Limits.APIWait)
+	// A fenced server starts again, and its pod may be one that leaves for good, with the only replica of a shard.
+	case c.Fenced && c.Self.Down() && c.APIAway > 0 && c.StatefulSet.UID == "" && c.Held < c.waiver():
+		return hold(ForKubernetes, "the server is fenced and the API server does not answer, so it is unknown whether this pod has to be drained; waiting up to %s", c.waiver())
 	default:
 		return c.restart()
 	}

@@ -140,6 +140,9 @@ func TestMayStop(t *testing.T) {
 		{name: "nothing was seen yet", edits: []edit{permitted, picture(&fixture{})}, reason: ForShards},
 		{name: "nothing was seen yet, nor the own server", edits: []edit{permitted, picture(newFixture(3)), func(c *StopCase) { c.Self = Self{} }}, release: false, reason: ForShards},
 		{name: "everyone is silent at this look", edits: []edit{permitted, picture(newFixture(3).shard(0, active, active).down(0, 1, 2))}, reason: ForShards},
+		{name: "the server is fenced before the pod has learned why it stops", reason: ForKubernetes, edits: []edit{picture(well().down(0)), func(c *StopCase) {
+			c.Self, c.Fenced, c.StatefulSet, c.APIAway = Self{Misses: 3, Refusals: 3}, true, kube.StatefulSet{}, 2*c.Limits.APIWait
+		}}},
 		{name: "the server does not answer", edits: []edit{picture(well().down(0)), func(c *StopCase) { c.Self, c.Held = Self{Misses: 3, Refusals: 3}, 0 }}, release: true, reason: NotServing},
 		{name: "the server does not answer this pod, and may well serve others", edits: []edit{picture(newFixture(3).shard(0, active, dead).down(0)), func(c *StopCase) { c.Self.Answers, c.Self.Misses = false, 300 }}, reason: ForShards},
 		{name: "nor did it ever", edits: []edit{picture(well().down(0)), func(c *StopCase) { c.Self = Self{Misses: 300} }}, reason: ForShards},

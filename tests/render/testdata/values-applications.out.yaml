@@ -287,6 +287,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    ends() {
+      local from=0 why=''
+      { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
+      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+    }
     enforce() {
       until fenced; do
         kill -0 "$server" || return 0
@@ -299,7 +305,7 @@ data:
     while :; do
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
-        [ "$stopping" = no ] || exit 0
+        if ends; then exit 0; fi
         sleep 0.5
       done
       ./qdrant "${arguments[@]}" "$@" &
@@ -313,8 +319,9 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if [ "$stopping" = yes ] || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
-      server=''
+      if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
+      server='' finisher=''
       # For the liveness probe. The server creates the file again when it has loaded its collections.
       rm -f "${QDRANT_INIT_FILE_PATH:-}"
       mapfile -t arguments < /qdrant/shepherd/arguments
@@ -2760,7 +2767,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8c8a55e313b41cfa61d4442295f0bea73357305109ca9788430ae0b51b56a065
+        checksum/config: 51020b702312d96d2bfe29ef8b2916fa7f97702cc203f52ac7a8f42f6ff71d60
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

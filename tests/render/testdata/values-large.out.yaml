@@ -290,6 +290,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    ends() {
+      local from=0 why=''
+      { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
+      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+    }
     enforce() {
       until fenced; do
         kill -0 "$server" || return 0
@@ -302,7 +308,7 @@ data:
     while :; do
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
-        [ "$stopping" = no ] || exit 0
+        if ends; then exit 0; fi
         sleep 0.5
       done
       ./qdrant "${arguments[@]}" "$@" &
@@ -316,8 +322,9 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if [ "$stopping" = yes ] || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
-      server=''
+      if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
+      server='' finisher=''
       # For the liveness probe. The server creates the file again when it has loaded its collections.
       rm -f "${QDRANT_INIT_FILE_PATH:-}"
       mapfile -t arguments < /qdrant/shepherd/arguments
@@ -3539,7 +3546,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 6d8637775d8465f56b8ac2a03cc178447f5cb03abd02e8254ed499557153b1d0
+        checksum/config: 61cce90cabfcdc2e180a0374390c5b8e94ae25258b8e67eced0fe85c7f7358e0
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

@@ -285,6 +285,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    ends() {
+      local from=0 why=''
+      { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
+      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+    }
     enforce() {
       until fenced; do
         kill -0 "$server" || return 0
@@ -297,7 +303,7 @@ data:
     while :; do
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
-        [ "$stopping" = no ] || exit 0
+        if ends; then exit 0; fi
         sleep 0.5
       done
       ./qdrant "${arguments[@]}" "$@" &
@@ -311,8 +317,9 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if [ "$stopping" = yes ] || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
-      server=''
+      if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
+      server='' finisher=''
       # For the liveness probe. The server creates the file again when it has loaded its collections.
       rm -f "${QDRANT_INIT_FILE_PATH:-}"
       mapfile -t arguments < /qdrant/shepherd/arguments
@@ -3534,7 +3541,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: afed116d08b2c050c96421bd4333ad603dca962adff88b199cdd8a5a90dc60b4
+        checksum/config: 57e0630ca8f441d7616f4e8e77bfd3574e9e93d3e6a7f1dbd0360a40d2531dd1
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
