@@ -44,6 +44,8 @@ func TestOneBadCollection(t *testing.T) {
 		f.works(t, "backup", source.flag, "--exclude=b")
 		f.fails(t, "is partial", "backup", "--patience=0", "--url="+before(t, source.URL, refusing("/b/shards/0/snapshot", http.StatusInternalServerError)))
 		assert.Contains(t, f.works(t, "restore", source.flag, "--as=*-copy", "--dry-run"), "the backup is partial", "the older one has no more")
+		target.empty(t)
+		assert.Contains(t, f.works(t, "verify", target.flag, "--backup="+string(f.list(t)[1].ID)), "it is partial, and lacks 1 collections")
 	})
 
 	t.Run("has_lost_its_object", func(t *testing.T) {

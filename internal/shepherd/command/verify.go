@@ -44,9 +44,17 @@ func (o *verifyOptions) run(ctx context.Context, s *session, _ []string) error {
 		for _, id := range ids {
 			verified, failure := copier.Verify(ctx, id, identities)
 			if err = errors.Join(err, failure); failure == nil {
-				results = append(results, fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", id, verified.Shards, verified.Verification.Seconds)+caveat(verified.Summary))
+				results = append(results, verifiedText(verified))
 			}
 		}
 		return strings.Join(results, "\n"), err
 	})
+}
+
+func verifiedText(b catalog.Backup) string {
+	text := fmt.Sprintf("backup %s is verified: %d shards were restored, compared and searched in %.0f s", b.ID, b.Shards, b.Verification.Seconds)
+	if b.Failed > 0 {
+		text += fmt.Sprintf("; it is partial, and lacks %d collections", b.Failed)
+	}
+	return text + caveat(b.Summary)
 }
