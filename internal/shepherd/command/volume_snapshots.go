@@ -76,11 +76,16 @@ func (l setList) Text() string {
 	}
 	_ = table.Flush()
 	for _, set := range l {
-		if set.SourceGone {
-			fmt.Fprintf(&text, "%s: a source claim is gone; with a driver that deletes snapshots with their volume, so is the set\n", set.ID)
-		}
+		text.WriteString(orphanWarning(set))
 	}
 	return text.String()
+}
+
+func orphanWarning(set volumesnapshot.Set) string {
+	if !set.SourceGone {
+		return ""
+	}
+	return set.ID + ": a source claim is gone; with a driver that deletes snapshots with their volume, so is the set\n"
 }
 
 // snapshotJobFlags are those of the Job for volume snapshots.

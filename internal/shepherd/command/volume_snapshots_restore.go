@@ -49,8 +49,8 @@ func (o *restoreSnapshotsOptions) run(ctx context.Context, s *session, args []st
 		created = "Would create"
 	}
 	return s.printf("%s %d claims for StatefulSet %s in namespace %s from set %s, which is %s old.\n"+
-		"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n",
-		created, len(set.Peers), o.config.To.StatefulSet, o.config.To.Namespace, set.ID, age(set.Created), strings.Map(visible, set.Server))
+		"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n%s",
+		created, len(set.Peers), o.config.To.StatefulSet, o.config.To.Namespace, set.ID, age(set.Created), strings.Map(visible, set.Server), orphanWarning(set))
 }
 
 // fullname returns the name that the chart gives the StatefulSet of a release; "" for no release.

@@ -75,6 +75,10 @@ func (c Client) choose(ctx context.Context, id string) (Set, error) {
 	if err != nil {
 		return Set{}, err
 	}
+	// The mark is only a warning, so a restore into another namespace needs no right to list the source's claims.
+	if err := c.MarkOrphans(ctx, sets); err != nil && !apierrors.IsForbidden(err) {
+		return Set{}, err
+	}
 	if id == "" {
 		if newest, found := sets.Newest(); found {
 			return newest, nil

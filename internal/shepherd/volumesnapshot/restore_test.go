@@ -154,5 +154,9 @@ func TestRestoreInPlace(t *testing.T) {
 		require.NoError(t, w.Core.CoreV1().PersistentVolumeClaims("production").Delete(t.Context(), w.Names.Claim(1), metav1.DeleteOptions{}))
 		require.NoError(t, w.MarkOrphans(t.Context(), sets))
 		assert.True(t, sets[0].SourceGone)
+		require.NoError(t, w.Core.AppsV1().StatefulSets("production").Delete(t.Context(), "q", metav1.DeleteOptions{}))
+		restored, err := w.Restore(t.Context(), RestoreOptions{To: w.Names, InPlace: true})
+		require.NoError(t, err)
+		assert.True(t, restored.SourceGone)
 	})
 }
