@@ -129,6 +129,8 @@ func TestShepherdLosses(t *testing.T) {
 
 	// What had its only copy on the lost volume is gone. Nobody but a person says so.
 	t.Run("the_only_copy_is_lost", func(t *testing.T) {
+		// The pod stops gracefully, so temporary replicas would save its shards.
+		d.roll(t, "{recovery: {replaceLostVolumes: true}, rollout: {temporaryReplicas: {enabled: false}}}")
 		s := l.beginScene(t)
 		single := d.beginLedger(t, 1)
 		single.Stop()
