@@ -50,6 +50,8 @@ type deployment struct {
 	keys map[string]string
 	// shepherd says whether its values turn shepherd and the guard on, as production's do.
 	shepherd bool
+	// idleOptimizers keeps the ledgers' collections below the indexing threshold.
+	idleOptimizers bool
 	// grpc are addresses of this machine's that lead to any ready pod.
 	grpc []string
 	// tls is how to talk to the servers; nil without tls.mode.
@@ -312,7 +314,11 @@ func (d *deployment) beginLedger(t *testing.T, factor int) *disruption {
 func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disruption {
 	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
-	createCollection(t, d.connect(t, d.keys["api-key"]), ledger.Collection(name, 6, uint32(factor), uint32(consistency)))
+	request := ledger.Collection(name, 6, uint32(factor), uint32(consistency))
+	if d.idleOptimizers {
+		request.OptimizersConfig = nil
+	}
+	createCollection(t, d.connect(t, d.keys["api-key"]), request)
 	d.awaitActive(t, name, factor)
 	l, err := ledger.Start(t.Context(), ledger.Config{Targets: d.grpc, APIKey: d.keys["api-key"], TLS: d.tls, Collection: name})
 	require.NoError(t, err)

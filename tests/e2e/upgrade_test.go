@@ -58,6 +58,8 @@ func TestUpgrades(t *testing.T) {
 	previous, next := tagOf(images.QdrantPrevious), tagOf(images.QdrantDefault)
 	d := prepare(t, c)
 	d.shepherd = true
+	// Qdrant 1.18 deletes an optimized segment before the points that were moved out of it are flushed, so a restart can lose them.
+	d.idleOptimizers = true
 	_, former := buildRelease(t, c, "5c9997d")
 	step(t, "the first chart with shepherd, and the previous server", func() {
 		d.Install(t, formerChart, release.Values{YAML: []string{formerValues, d.clients(t), image(previous), "shepherd: {image: {tag: " + former + "}}"}})
@@ -74,6 +76,9 @@ func TestUpgrades(t *testing.T) {
 		_, err := c.WaitPodReplaced(t.Context(), d.namespace, first.Name, first.UID, timeouts.Rollout)
 		require.NoError(t, err)
 		d.Rollback(t, 0)
+		// The former tend never finishes the comparisons that the present one has recorded.
+		d.shepherd = false
+		defer func() { d.shepherd = true }()
 		s.requireNothingLost(t, 3)
 	})
 
