@@ -37,7 +37,9 @@ func randomVector() []int {
 
 func awaitGreen(b *testing.B, peer *clusterapi.Client) (c clusterapi.Collection) {
 	b.Helper()
-	require.NoError(b, wait.Until(b.Context(), "the index", wait.Options{Every: time.Second}, func(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(b.Context(), 30*time.Minute)
+	defer cancel()
+	require.NoError(b, wait.Until(ctx, "the index", wait.Options{Every: time.Second}, func(ctx context.Context) (err error) {
 		if c, err = peer.Collection(ctx, "c"); err == nil && c.Status != "green" {
 			err = errors.New("not green")
 		}
@@ -77,7 +79,9 @@ func underLoad(b *testing.B, peer *clusterapi.Client, d time.Duration, sample fu
 
 // BenchmarkFollow follows one large shard, first with as many segments as it was built with, and then with room for four more.
 func BenchmarkFollow(b *testing.B) {
-	ctx := b.Context()
+	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Hour) // go test -timeout does not cover benchmarks
+	defer cancel()
+	say := func(progress string) { b.Log(progress) }
 	start := func() backup.Cluster {
 		url := qdrantprocess.Start(b, 1, qdrantprocess.Options{}).Servers[0].URL()
 		return backup.Cluster{Seeds: []*clusterapi.Client{clusterapi.NewWithHTTP(url, "", &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Second}})}}
@@ -120,12 +124,12 @@ func BenchmarkFollow(b *testing.B) {
 		perCycle := (testutil.ToFloat64(f.board.bytes) - before) / float64(*benchCycles<<20)
 		began := time.Now()
 		require.NoError(b, peer.SetMetadata(ctx, fencedKey, "true"))
-		_, err := f.Promote(ctx, Promotion{}, func(string) {})
+		_, err := f.Promote(ctx, Promotion{}, say)
 		require.NoError(b, err)
 		b.Logf("%d segments: writes up to %.0f s old, deletes %.0f s; %.1f MiB a cycle; p95 %.1f ms, %.2f times its own; planned promotion %.0f s",
 			segments, writes.Seconds(), deletes.Seconds(), perCycle, 1000*followed, followed/alone, time.Since(began).Seconds())
 		require.NoError(b, peer.SetMetadata(ctx, fencedKey, "false"))
 		require.NoError(b, f.Standby.Seeds[0].SetMetadata(ctx, fencedKey, "true"))
-		require.NoError(b, f.Rejoin(ctx, nil, true, func(string) {}))
+		require.NoError(b, f.Rejoin(ctx, nil, true, say))
 	}
 }
