@@ -94,6 +94,10 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 		return s
 	case r.err != nil:
 		return s
+	// The original would recover from that replica after its restart.
+	case r.points > 0 && t.repairable() && s.isTemporary(t.Shard, t.From, t.To):
+		s.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
+		return s
 	case r.points > 0 && r.points == r.returned && repair && t.repairable():
 		s.Transfers[i].Stage, s.Transfers[i].Error = plan.Returned, ""
 		return s

@@ -29,8 +29,8 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 		}
 		s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	}
-	if temporary := (plan.Temporary{Shard: m.Shard, From: m.From, To: m.To}); m.Why == plan.WhyRestart && !slices.Contains(s.Temporaries, temporary) {
-		s.Temporaries = append(s.Temporaries, temporary)
+	if m.Why == plan.WhyRestart && !s.isTemporary(m.Shard, m.From, m.To) {
+		s.Temporaries = append(s.Temporaries, plan.Temporary{Shard: m.Shard, From: m.From, To: m.To})
 	}
 	s.Transfers = append(s.Transfers, t)
 	return s

@@ -11,7 +11,12 @@ import (
 // endTemporaries forgets the temporary replicas that are gone or are wanted by now. Where the original is back, it records a move to it
 // that only lacks its comparison.
 func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.PeerID]bool) State {
-	if quorum, _ := p.Quorum(); !quorum || p.Unreported || len(s.Temporaries) == 0 {
+	if len(s.Temporaries) == 0 {
+		return s
+	}
+	// The receiver of a failed move is dropped. That of a move back is the original, so the move begins again instead.
+	s.Transfers = slices.DeleteFunc(slices.Clone(s.Transfers), func(t Transfer) bool { return t.Stage == plan.Failed && s.isTemporary(t.Shard, t.To, t.From) })
+	if quorum, _ := p.Quorum(); !quorum || p.Unreported {
 		return s
 	}
 	next := s.clone()
@@ -36,6 +41,10 @@ func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.P
 		}
 	}
 	return next
+}
+
+func (s State) isTemporary(shard plan.ShardName, original, second clusterapi.PeerID) bool {
+	return slices.Contains(s.Temporaries, plan.Temporary{Shard: shard, From: original, To: second})
 }
 
 func restartMove(p topology.ClusterState, shard plan.ShardName, from, to clusterapi.PeerID, stage plan.Stage) Transfer {

@@ -24,21 +24,26 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 	back := state(1, active, active)
 	comparing := Parse(stored).endTemporaries(back, nil)
 	compared := func(r result) State { return comparing.conclude(back, comparing.Transfers[0].job(back), r, true) }
+	copied := State{}.Begin(back, plan.Move{
+		Kind: plan.ReplicateShard, Shard: comparing.Temporaries[0].Shard, From: original, To: second, Why: plan.WhyRestart, Method: clusterapi.StreamRecords,
+	}).observe(back, true)
 	for name, c := range map[string]struct {
 		State
 		p                 topology.ClusterState
 		stopping, dropped clusterapi.PeerID
 	}{
-		"before the stop":           {Parse(stored), back, original, none},
-		"its copy has failed":       {Parse(stored), state(1, active, dead), original, second},
-		"the original is away":      {Parse(stored), state(1, dead, active), none, none},
-		"before the comparison":     {comparing, back, none, none},
-		"it dies before that":       {comparing, state(1, active, dead), none, none},
-		"the original dies again":   {comparing, state(1, dead, active), none, none},
-		"they differ":               {compared(result{points: 1, returned: 1}), back, none, none},
-		"they are equal":            {compared(result{}), back, none, second},
-		"the original stops again":  {compared(result{}), back, original, none},
-		"two replicas are required": {compared(result{}), state(2, active, active), none, none},
+		"before the stop":                        {Parse(stored), back, original, none},
+		"its copy has failed":                    {Parse(stored), state(1, active, dead), original, second},
+		"its copy differs":                       {copied.conclude(back, copied.Transfers[0].job(back), result{points: 1}, true), back, original, second},
+		"the original was Dead without a quorum": {comparing.observe(state(1, dead, active), true), back, none, none},
+		"the original is away":                   {Parse(stored), state(1, dead, active), none, none},
+		"before the comparison":                  {comparing, back, none, none},
+		"it dies before that":                    {comparing, state(1, active, dead), none, none},
+		"the original dies again":                {comparing, state(1, dead, active), none, none},
+		"they differ":                            {compared(result{points: 1, returned: 1}), back, none, none},
+		"they are equal":                         {compared(result{}), back, none, second},
+		"the original stops again":               {compared(result{}), back, original, none},
+		"two replicas are required":              {compared(result{}), state(2, active, active), none, none},
 	} {
 		s, dropped := c.observe(c.p, true).endTemporaries(c.p, map[clusterapi.PeerID]bool{c.stopping: true}), none
 		for _, m := range plan.Make(c.p, plan.Goal{

@@ -68,6 +68,13 @@ func TestMayStop(t *testing.T) {
 		{name: "an only replica waits for a temporary one", edits: []edit{single}, reason: ForCopies},
 		{name: "until tend answers", edits: []edit{single, func(c *StopCase) { c.Claim.CopiedFor = "p" }}, release: true, reason: Permitted},
 		{name: "for this pod", edits: []edit{single, func(c *StopCase) { c.Claim.CopiedFor = "earlier" }}, reason: ForCopies},
+		{name: "also during an election", edits: []edit{single, func(c *StopCase) {
+			c.Claim.HeldStop, c.Picture = protocol.HeldStop{Pod: "p", Reason: protocol.HeldForCopies}, topology.ClusterState{}
+		}}, reason: ForCopies},
+		{name: "and with a shard key's second replica, which may be temporary", edits: []edit{single, func(c *StopCase) {
+			c.Picture = newFixture(3).shard(0, active, active).draw()
+			c.Picture.Collections[0].Keyed = true
+		}}, reason: ForCopies},
 		{name: "or does not answer in time", edits: []edit{single, func(c *StopCase) { c.Held += time.Second }}, release: true, reason: Permitted},
 
 		{name: "namespace ends", edits: []edit{func(c *StopCase) { c.StatefulSet.NamespaceEnding, c.Held = true, 0 }}, release: true, reason: Gone},

@@ -1,0 +1,46 @@
+package decide
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+)
+
+func TestTheBoundsOfTemporaryReplicas(t *testing.T) {
+	t.Parallel()
+	const shardBytes, plenty = 1 << 20, 1 << 40
+	for refusal, c := range map[string]struct {
+		maxBytes, free int64
+		left           time.Duration
+	}{
+		"":                   {3 * shardBytes, plenty, time.Minute},
+		"turned off":         {0, plenty, time.Minute},
+		"exceed its share":   {2 * shardBytes, plenty, time.Minute},
+		"has room for them":  {plenty, shardBytes, time.Minute},
+		"too little is left": {plenty, plenty, time.Millisecond},
+	} {
+		s := wellScene(3)
+		s.Factor = 1
+		s.Hold("c", 101)
+		s.Replicas["c"][0].Bytes, s.Replicas["c"][0].Local = shardBytes, true
+		s.f.Pods[0].Deleting = true
+		s.f.Claims[0].HeldStop = protocol.HeldStop{Pod: s.f.Pods[0].UID, Reason: protocol.HeldForCopies, Until: now.Add(c.left)}
+		for i := range s.f.Claims {
+			s.f.Claims[i].Free, s.f.Claims[i].Size = c.free, plenty
+		}
+		d := Next(s.f, s.State(), s.h, Settings{TemporaryBytes: c.maxBytes})
+		copies := slices.ContainsFunc(d.Plan.Moves, func(m plan.Move) bool { return m.Why == plan.WhyRestart })
+		answer := slices.IndexFunc(d.Tasks, func(task Task) bool { return task.Reason() == answerStop{}.Reason() })
+		assert.Equal(t, refusal == "", copies, refusal)
+		require.Equal(t, refusal != "", answer >= 0, refusal)
+		if answer >= 0 {
+			assert.Contains(t, d.Tasks[answer].String(), refusal)
+		}
+	}
+}
