@@ -47,7 +47,7 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.StringVar(&o.Tier, "tier", "standard", "number of points: quick (20,000), standard (100,000) or full (340,000)")
 	set.StringSliceVar(&o.Profiles, "profile", []string{"default"},
 		"how to build and search the graph: default (m 16, ef_construct 100, ef 128), development (48, 512, 256), "+
-			"production (64, 1024, 512), tuned (32, 256, 128); several are measured in turn")
+			"production (64, 1024, 512), tuned (32, 256, 128), low-memory (default with int8); several are measured in turn")
 	set.StringSliceVar(&o.Phases, "phases", Phases(), "what to measure")
 	set.StringSliceVar(&o.Against, "against", nil,
 		"what to compare with: "+strings.Join(Opponents(), ", ")+"; or all, which skips what is not installed")
@@ -59,6 +59,7 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.IntSliceVar(&o.Clients, "clients", []int{1, 2, 8, 32, 100}, "numbers of clients to measure")
 	set.IntVar(&o.Points, "points", 0, "number of points, instead of that of the tier")
 	set.StringVar(&o.Vectors, "vectors", "", "JSON lines that vector export wrote of a cosine collection, instead of the word vectors; random rows are held out as queries")
+	set.BoolVar(&o.OneSegment, "one-segment", false, "one shard with one segment, instead of two shards with two each")
 	set.IntVar(&o.Queries, "queries", 0, "number of different queries, at most 1000; 0 means 1000")
 	set.IntVar(&o.IdleConnections, "idle", 1000, "number of idle connections")
 	set.StringVar(&o.Python, "python", "python3", "Python with qdrant-client, for --against python")

@@ -15,6 +15,8 @@ import (
 
 // Options configures a run. The flags of the command set them; see Command.
 type Options struct {
+	// OneSegment makes each search walk one graph instead of four.
+	OneSegment bool
 	// Connection is the connection to an existing server. Its Target is a single host:port, with or without dns:///
 	// or static:///, because the other clients support nothing else. Without a target the run starts ServerBinary,
 	// and connects to it without encryption and key.
@@ -131,6 +133,14 @@ const (
 	truthDepth  = 100
 	indexedPart = 0.99
 )
+
+// layout returns the number of shards, and of the segments of each.
+func (o Options) layout() (int, int) {
+	if o.OneSegment {
+		return 1, 1
+	}
+	return shards, segments
+}
 
 // Validate checks everything that does not depend on the server.
 func (o Options) Validate() error {
