@@ -324,7 +324,7 @@ func (c StopCase) restart() StopVerdict {
 	if quorum, _ := c.Picture.Quorum(); quorum && c.Self.Peer != 0 && !c.Picture.Joined(c.Self.Peer) {
 		return release(Removed, "peer %s is not a member of the cluster, so stopping it loses nothing", c.Self.Peer)
 	}
-	if c.awaitsCopies() {
+	if c.awaitsCopies() && !c.heals() {
 		return hold(ForCopies, "waiting up to %s for shepherd tend to give the shards with one replica a temporary second one", c.copyDeadline())
 	}
 	waits := c.waitsForPeers()

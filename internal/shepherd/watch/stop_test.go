@@ -71,6 +71,9 @@ func TestMayStop(t *testing.T) {
 		{name: "also during an election", edits: []edit{single, func(c *StopCase) {
 			c.Claim.HeldStop, c.Picture = protocol.HeldStop{Pod: "p", Reason: protocol.HeldForCopies}, topology.ClusterState{}
 		}}, reason: ForCopies},
+		{name: "but not if only a restart heals the consensus", edits: []edit{single, picture(consensusStops(well(), 0, 1, 2)), func(c *StopCase) {
+			c.Claim.HeldStop = protocol.HeldStop{Pod: "p", Reason: protocol.HeldForCopies}
+		}}, release: true, reason: Heals},
 		{name: "and with a shard key's second replica, which may be temporary", edits: []edit{single, func(c *StopCase) {
 			c.Picture = newFixture(3).shard(0, active, active).draw()
 			c.Picture.Collections[0].Keyed = true
