@@ -12,6 +12,8 @@
 # - permission to create admission policies (guard)
 # - from a clone, shepherd's image: run `make image`, push the image, and set shepherd.image.repository
 replicas: 3
+# Writes wait for an election when the leader restarts, and half the server's tick period halves that wait.
+cluster: {tickPeriodMs: 50}
 
 resources:
   # As much memory as the limit: when a node runs short of it, pods that use more than they request are evicted first.

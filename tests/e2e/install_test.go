@@ -134,7 +134,7 @@ func testSettings(t *testing.T, d *deployment) {
 		}
 		assert.Equal(t, 8, telemetry.SearchPool.HighCPUThreads, "performance.maxSearchThreads")
 		assert.Equal(t, "/qdrant/storage/audit", telemetry.App.Audit.Dir, "audit.enabled")
-		assert.Equal(t, 100, telemetry.Cluster.Config.Consensus.TickPeriodMs, "cluster.tickPeriodMs")
+		assert.Equal(t, 50, telemetry.Cluster.Config.Consensus.TickPeriodMs, "cluster.tickPeriodMs")
 
 		// What no API tells: that nothing is sent home.
 		log, err := d.cluster.Logs(t.Context(), d.namespace, pod, "qdrant", false)

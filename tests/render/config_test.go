@@ -53,6 +53,7 @@ var settings = []setting{
 	{"cluster.p2p.port", ``, number("6335")},
 	{"cluster.p2p.enable_tls", `tls: {mode: strict, existingSecret: s}`, true},
 	{"cluster.consensus.tick_period_ms", `cluster: {tickPeriodMs: 50}`, number("50")},
+	{"cluster.consensus.message_timeout_ticks", `cluster: {tickPeriodMs: 30}`, number("34")},
 	{"cluster.consensus.bootstrap_timeout_sec", `cluster: {bootstrapTimeoutSec: 30}`, number("30")},
 	{"cluster.grpc_timeout_ms", `cluster: {grpcTimeoutMs: 1000}`, number("1000")},
 	{"cluster.connection_timeout_ms", `cluster: {connectionTimeoutMs: 500}`, number("500")},

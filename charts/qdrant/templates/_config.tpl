@@ -69,6 +69,9 @@ win over the on_disk of a client's request, which nearly all clients still send.
 {{- range $method, $settings := $v.collection.quantization -}}
 {{- if kindIs "map" $settings -}}{{- $_ := set $quantization $method $settings -}}{{- end -}}
 {{- end -}}
+{{- /* The server times a consensus message out after 10 ticks. Shorter ticks must not make that less than a second. */ -}}
+{{- $tick := $v.cluster.tickPeriodMs | default 100 | int -}}
+{{- $messageTicks := lt $tick 100 | ternary (div (add 999 $tick) $tick) nil -}}
 {{- $rows := list
   (list "log_level" $v.logging.level)
   (list "logger.format" $v.logging.format)
@@ -93,6 +96,7 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "cluster.p2p.port" 6335)
   (list "cluster.p2p.enable_tls" (and $tls $v.tls.p2p))
   (list "cluster.consensus.tick_period_ms" $v.cluster.tickPeriodMs)
+  (list "cluster.consensus.message_timeout_ticks" $messageTicks)
   (list "cluster.consensus.bootstrap_timeout_sec" $v.cluster.bootstrapTimeoutSec)
   (list "cluster.grpc_timeout_ms" $v.cluster.grpcTimeoutMs)
   (list "cluster.connection_timeout_ms" $v.cluster.connectionTimeoutMs)

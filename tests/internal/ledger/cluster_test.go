@@ -31,9 +31,9 @@ func cluster(t *testing.T, ctx context.Context, replicationFactor uint32) *qdran
 }
 
 // clusterOf is cluster with so many copies that must have a write before it is acknowledged.
-func clusterOf(t *testing.T, ctx context.Context, replicationFactor, writeConsistency uint32) *qdrantprocess.Cluster {
+func clusterOf(t testing.TB, ctx context.Context, replicationFactor, writeConsistency uint32, env ...string) *qdrantprocess.Cluster {
 	t.Helper()
-	c := qdrantprocess.Start(t, 3, qdrantprocess.Options{APIKey: apiKey})
+	c := qdrantprocess.Start(t, 3, qdrantprocess.Options{APIKey: apiKey, Env: env})
 	client := connect(t, c.Servers[0])
 	defer func() { _ = client.Close() }()
 	// These tests are about lost writes. No shepherd runs that would repair the deleted points of a recovery, so the ledger only upserts.
@@ -44,7 +44,7 @@ func clusterOf(t *testing.T, ctx context.Context, replicationFactor, writeConsis
 	return c
 }
 
-func keep(t *testing.T, ctx context.Context, c *qdrantprocess.Cluster) *ledger.Ledger {
+func keep(t testing.TB, ctx context.Context, c *qdrantprocess.Cluster) *ledger.Ledger {
 	t.Helper()
 	l, err := ledger.Start(ctx, ledger.Config{
 		Targets: c.GRPC(), APIKey: apiKey, Collection: collection, PerTry: 2 * time.Second, Settle: 3 * time.Second, UpsertsOnly: true,
@@ -223,7 +223,7 @@ func writeEverywhere(t *testing.T, ctx context.Context, through *qdrantprocess.S
 	}
 }
 
-func connect(t *testing.T, to *qdrantprocess.Server) *qdrant.Client {
+func connect(t testing.TB, to *qdrantprocess.Server) *qdrant.Client {
 	t.Helper()
 	client, err := qdrant.NewClient(&qdrant.Config{
 		Host: "127.0.0.1", Port: to.GRPCPort(), Headers: map[string]string{"api-key": apiKey}, PoolSize: 1, SkipCompatibilityCheck: true,
