@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -54,7 +56,7 @@ func (d *deployment) measureRestarts(t *testing.T, chart string) {
 	scenes := []struct {
 		name   string
 		copies int
-	}{{"follower", 2}, {"follower", 1}, {"leader", 2}, {"roll", 2}}
+	}{{"follower", 2}, {"follower", 1}, {"leader", 2}, {"roll", 2}, {"roll", 1}}
 	for round := range 3 {
 		for _, scene := range scenes {
 			t.Run(fmt.Sprintf("%s_%d_copies_round_%d", scene.name, scene.copies, round), func(t *testing.T) {
@@ -72,8 +74,13 @@ func (d *deployment) measureRestarts(t *testing.T, chart string) {
 				d.WaitReady(t, 3)
 				took := time.Since(begin)
 				x.requireWrites(t, "after")
-				t.Logf("FIGURE %s, %.0f s: %s", t.Name(), took.Seconds(), x.Stop())
+				report := x.Stop()
+				t.Logf("FIGURE %s, %.0f s: %s", t.Name(), took.Seconds(), report)
 				x.awaitWhole(t, 3)
+				if d.shepherd {
+					x.judge(t)
+					assert.NoError(t, report.Within(ledger.Budget{}), report.ErrorSample())
+				}
 				dropCollection(t, d.connect(t, d.keys["api-key"]), x.collection)
 			})
 		}

@@ -221,3 +221,16 @@ func TestFaultsOfTheStandby(t *testing.T) {
 	require.NoError(t, p.to.AwaitActive(t.Context(), "c", 1))
 	p.requireEqual(t, "c")
 }
+
+func TestTheBandwidthIsLimited(t *testing.T) {
+	slowtest.Skip(t)
+	p := follow(t, startRegion(t, 1), startRegion(t, 1))
+	p.from.create(t, "c", 1, 1)
+	p.MaxRate = 100_000
+	began := time.Now()
+	require.NoError(t, p.Cycle(t.Context()))
+	received := p.collection("c").Bytes
+	require.Greater(t, received, 3*p.MaxRate)
+	require.NoError(t, p.Cycle(t.Context()))
+	assert.GreaterOrEqual(t, time.Since(began).Seconds(), float64(received)/float64(p.MaxRate), "the next copy has waited")
+}
