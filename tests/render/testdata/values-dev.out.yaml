@@ -250,18 +250,22 @@ data:
         sleep 1
       done
     }
-    # After SIGTERM, the server waits until its peers close their connections. If a peer died, that never happens (observed
-    # with 1.18.3). The grace period is too long as a limit, because it allows for a drain, so the script kills the server
-    # after 30 seconds. By then it has long stopped serving requests.
+    # SIGINT closes the REST connections at once, and lets gRPC calls finish. After SIGTERM, a REST client would keep the
+    # server running for up to 30 seconds: it would serve stale reads, and as a leader prevent the election. SIGTERM follows
+    # for a server that is still loading, which ignores SIGINT.
+    #
+    # The server then waits until its peers close their connections. If a peer died, that never happens (observed with
+    # 1.18.3). The grace period is too long as a limit, because it allows for a drain, so the script kills the server after
+    # 30 seconds.
     finish() {
       trap '' PIPE
       hold
       # In short steps, because this shell is process 1: it would inherit a long sleep, and bash can wait for it at the end.
       {
-        kill -TERM "$server"
+        kill -INT "$server"
         for _ in {1..30}; do
           sleep 1
-          kill -0 "$server" || return 0
+          kill -TERM "$server" || return 0
         done
         kill -KILL "$server"
       } >/dev/null 2>&1
