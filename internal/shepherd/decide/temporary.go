@@ -31,6 +31,8 @@ type waitingStop struct {
 	// single counts the shards that have their only replica there. refusal says why they get no second one.
 	single  int
 	refusal string
+	// disputed is true while the peers disagree on one of its shards. The plan leaves such a shard out, and an answer is final.
+	disputed bool
 }
 
 func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []waitingStop) {
@@ -43,7 +45,9 @@ func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []wait
 		}
 		stop, bytes, unknown := waitingStop{peer: id, pod: pod}, int64(0), false
 		for _, r := range p.Replicas(id) {
-			if shard, _ := p.Shard(r.Collection, r.Shard); len(shard.Replicas) == 1 {
+			shard, _ := p.Shard(r.Collection, r.Shard)
+			stop.disputed = stop.disputed || !shard.Agreed
+			if len(shard.Replicas) == 1 {
 				stop.single, bytes, unknown = stop.single+1, bytes+r.Bytes, unknown || r.Bytes < 0
 			}
 		}
@@ -51,12 +55,12 @@ func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []wait
 		switch {
 		case s.TemporaryBytes == 0:
 			stop.refusal = "they are turned off, as on a standby"
-		case unknown:
-			stop.refusal = "their size is unknown"
 		case time.Duration(stop.single)*time.Second > claim.HeldStop.Until.Sub(p.At): // a copy takes a second at least
 			stop.refusal = "too little is left of rollout.temporaryReplicas.maxWait"
 		case bytes > s.TemporaryBytes/int64(f.StatefulSet.Replicas):
 			stop.refusal = "its shards exceed its share of rollout.temporaryReplicas.maxBytes"
+		case unknown:
+			continue // the bound in bytes cannot be checked yet
 		}
 		stops = append(stops, stop)
 	}
@@ -79,7 +83,9 @@ func answerStops(f Snapshot, stops []waitingStop, moves []plan.Move) (tasks []Ta
 		pending := slices.ContainsFunc(f.Comparisons.Temporaries, func(t plan.Temporary) bool {
 			return t.To == stop.peer && !f.Comparisons.Differing()[t.Shard] || t.From == stop.peer && slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.Shard == t.Shard })
 		})
-		if planned || pending {
+		// The source of a move is about to be dropped, so it is no second replica.
+		receives := slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.To == stop.peer && r.Why != "" })
+		if planned || pending || stop.refusal == "" && (receives || stop.disputed) {
 			continue
 		}
 		text := describe("letting pod %s stop: each of its shards has another replica", stop.pod.Name)

@@ -8,8 +8,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 func TestTheBoundsOfTemporaryReplicas(t *testing.T) {
@@ -42,5 +45,33 @@ func TestTheBoundsOfTemporaryReplicas(t *testing.T) {
 		if answer >= 0 {
 			assert.Contains(t, d.Tasks[answer].String(), refusal)
 		}
+	}
+}
+
+func TestAStopIsNotAnsweredWhileItsShardsAreUnsettled(t *testing.T) {
+	t.Parallel()
+	for name, unsettle := range map[string]func(*Snapshot, *topology.Shard){
+		"the peers disagree":  func(_ *Snapshot, shard *topology.Shard) { shard.Agreed = false },
+		"the size is unknown": func(_ *Snapshot, shard *topology.Shard) { shard.Replicas[0].Bytes = -1 },
+		"the other replica is the source of a move": func(f *Snapshot, shard *topology.Shard) {
+			shard.Replicas = append(shard.Replicas, topology.Replica{Peer: 102, State: clusterapi.Active})
+			f.Comparisons.Transfers = []consistency.Transfer{{Method: clusterapi.StreamRecords, Received: plan.Received{
+				Shard: plan.ShardName{Collection: "c", Shard: shard.ID}, From: 102, To: 101, Why: plan.WhyDrain, Stage: plan.Comparing,
+			}}}
+		},
+	} {
+		s := wellScene(3)
+		s.Factor = 1
+		s.Hold("c", 101)
+		s.Replicas["c"][0].Local = true
+		s.f.Pods[0].Deleting = true
+		s.f.Claims[0].HeldStop = protocol.HeldStop{Pod: s.f.Pods[0].UID, Reason: protocol.HeldForCopies, Until: now.Add(time.Minute)}
+		p := s.State()
+		unsettle(&s.f, &p.Collections[0].Shards[0])
+		answered := func(maxBytes int64) bool {
+			return slices.ContainsFunc(Next(s.f, p, s.h, Settings{TemporaryBytes: maxBytes}).Tasks, func(task Task) bool { return task.Reason() == answerStop{}.Reason() })
+		}
+		assert.False(t, answered(1<<30), name)
+		assert.True(t, answered(0), "without temporary replicas nothing waits: %s", name)
 	}
 }
