@@ -62,17 +62,18 @@ func (d *deployment) measureRestarts(t *testing.T, chart string) {
 			t.Run(fmt.Sprintf("%s_%d_copies_round_%d", scene.name, scene.copies, round), func(t *testing.T) {
 				x := d.beginLedger(t, scene.copies)
 				leader, follower := d.leaderAndFollower(t)
-				begin := time.Now()
+				before, begin := uids(d.Pods(t)), time.Now()
 				switch scene.name {
 				case "follower":
 					replace(t, follower)
 				case "leader":
 					replace(t, leader)
 				default:
-					d.Upgrade(t, chart, keeping(fmt.Sprintf(`podAnnotations: {round: "%d"}`, round)))
+					d.Upgrade(t, chart, keeping(fmt.Sprintf(`podAnnotations: {scene: "%d-%d"}`, round, scene.copies)))
 				}
 				d.WaitReady(t, 3)
 				took := time.Since(begin)
+				require.NotEqual(t, before, uids(d.Pods(t)), "no pod was replaced")
 				x.requireWrites(t, "after")
 				report := x.Stop()
 				t.Logf("FIGURE %s, %.0f s: %s", t.Name(), took.Seconds(), report)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -282,14 +283,14 @@ func (d *deployment) noQuotasWhileMixed(ctx context.Context, version string) err
 
 func (d *deployment) awaitQuota(t *testing.T, percent int) {
 	t.Helper()
-	want := fmt.Sprintf(`"max_disk_usage_percent":%d`, percent)
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.ShardsActive, "each peer enforces "+want, func(ctx context.Context) error {
+	want := regexp.MustCompile(fmt.Sprintf(`"max_disk_usage_percent":%d\b`, percent))
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.ShardsActive, "each peer enforces "+want.String(), func(ctx context.Context) error {
 		list, _, err := d.quotas(ctx)
 		if err != nil {
 			return err
 		}
 		for _, quota := range list {
-			if !strings.Contains(string(quota), `"enabled":true`) || !strings.Contains(string(quota), want) {
+			if !strings.Contains(string(quota), `"enabled":true`) || !want.Match(quota) {
 				return fmt.Errorf("the quotas are %s", list)
 			}
 		}
