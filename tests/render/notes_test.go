@@ -116,3 +116,15 @@ backup: {enabled: true, store: {bucket: b}, encryption: {enabled: false}, verify
 	require.NotEmpty(t, o.Notes)
 	assert.NotContains(t, o.Notes, "Protections that are off")
 }
+
+func TestTheNotesWarnIfAWriteNeedsEveryReplica(t *testing.T) {
+	t.Parallel()
+	for values, warns := range map[string]bool{
+		"": false,
+		"collection: {replicationFactor: 1, writeConsistencyFactor: 1}": false,
+		"collection: {replicationFactor: 2, writeConsistencyFactor: 2}": true,
+		"collection: {replicationFactor: 3, writeConsistencyFactor: 2}": false,
+	} {
+		assert.Equal(t, warns, strings.Contains(chart.Render(t, values).Notes, "WARNING: collection.writeConsistencyFactor"), values)
+	}
+}
