@@ -141,13 +141,16 @@ publish: preflight-registry package ## Push the images of shepherd and vector, a
 
 VERSION ?=
 RELEASE ?= HEAD
-.PHONY: record-release client-version release-artifacts changelog-section registry-login release-programs verify-release scan scan-images
+.PHONY: record-release client-version cross-compile release-artifacts changelog-section registry-login release-programs verify-release scan scan-images
 record-release: ## Record what the commit RELEASE offers, so that `make test` holds later versions to it.
 	tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive "$(RELEASE)" | tar -x -C "$$tree"; \
 	TREE=$$tree RELEASE=$$(git show --no-patch --format=%cs-%h "$(RELEASE)^{commit}") go test -tags record -count=1 -timeout 60m -run '^TestRecord$$' ./tests/compatibility
 
 client-version: ## Make go.mod require the last commit that changed client/, with which `go install` builds shepherd.
 	scripts/client-version.sh
+
+cross-compile: ## Check that shepherd and vector compile for Windows and macOS, as a release needs.
+	for system in windows darwin; do GOOS=$$system go build ./cmd/shepherd ./client/cmd/vector; done
 
 release-artifacts: preflight-tar $(BIN)/.helm-$(HELM_VERSION) ## Build the archives of a release into dist/release. VERSION=v1.2.3 must be the version of the chart.
 	scripts/release.sh "$(VERSION)"

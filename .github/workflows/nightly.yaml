@@ -74,6 +74,7 @@ jobs:
         run: make release-programs
       - run: make test-all
       - run: make bench-observe
+      - run: make cross-compile
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
