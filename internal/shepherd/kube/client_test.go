@@ -530,6 +530,24 @@ func TestRecorderWritesEvents(t *testing.T) {
 	}, within, 10*time.Millisecond)
 }
 
+func TestFrequentEventsDoNotSuppressOthers(t *testing.T) {
+	t.Parallel()
+	api := release()
+	recorder := New(api, names).Recorder("shepherd")
+	defer recorder.Close()
+
+	for range 30 {
+		require.NoError(t, recorder.Event(t.Context(), false, "TemporaryReplicas", "letting a pod stop"))
+	}
+	require.NoError(t, recorder.Event(t.Context(), false, "ReplacementEnded", "a peer has taken its place"))
+
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		events, err := api.CoreV1().Events("search").List(t.Context(), metav1.ListOptions{})
+		require.NoError(c, err)
+		assert.Contains(c, events.String(), "ReplacementEnded")
+	}, within, 10*time.Millisecond)
+}
+
 // The calls that the chart's Roles are made of. A call that is not here needs a permission that no pod has.
 func TestCallsAreThoseThatRolesGrant(t *testing.T) {
 	t.Parallel()

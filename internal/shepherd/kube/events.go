@@ -13,7 +13,7 @@ import (
 )
 
 // Recorder writes Events about the StatefulSet in the background, so that an Event that cannot be written delays
-// nothing. It counts repeated Events instead of writing them again, and drops Events if there are too many.
+// nothing. It counts repeated Events instead of writing them again, and drops Events if one reason has too many.
 type Recorder struct {
 	client      *Client
 	recorder    record.EventRecorder
@@ -22,7 +22,10 @@ type Recorder struct {
 
 // Recorder returns a recorder for Events of a component. The caller must close it.
 func (c *Client) Recorder(component string) *Recorder {
-	broadcaster := record.NewBroadcaster()
+	// All Events are about one object, so by default all reasons would share a burst of 25 and one Event in five minutes.
+	broadcaster := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{
+		SpamKeyFunc: func(event *corev1.Event) string { return event.Type + event.Reason },
+	}))
 	broadcaster.StartRecordingToSink(&corev1client.EventSinkImpl{Interface: c.api.CoreV1().Events(c.names.Namespace)})
 	return &Recorder{
 		client:      c,
