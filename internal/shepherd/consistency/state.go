@@ -22,7 +22,8 @@ const mostRecords = 300
 type State struct {
 	Transfers   []Transfer   `json:"transfers,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
-	// A tend that does not know Temporaries finds them among the pending replacements, and drops one of the two replicas.
+	// A tend that does not know Temporaries finds them among the pending replacements, and drops one of the two replicas
+	// if it balances their shard.
 	Temporaries []plan.Temporary `json:"temporaries,omitempty"`
 }
 
@@ -52,6 +53,18 @@ type Difference struct {
 func Parse(text string) (s State) {
 	if json.Unmarshal([]byte(text), &s) != nil {
 		return State{}
+	}
+	return s
+}
+
+// Resumed returns the State with which another tend continues. A replica that was equal is compared again, because the server
+// may have recovered it while nobody observed the cluster.
+func (s State) Resumed() State {
+	s = s.clone()
+	for i, t := range s.Transfers {
+		if t.Stage == plan.Equal {
+			s.Transfers[i].Stage = plan.Comparing
+		}
 	}
 	return s
 }

@@ -27,7 +27,7 @@ func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.P
 			next.Temporaries = append(next.Temporaries, t)
 		}
 		// The server would recover a failed copy again and again, and the stop would wait for that.
-		if i := next.index(t.Shard, t.To); i >= 0 && !over && stopping[t.From] && next.Transfers[i].Stage == plan.Copying && next.Transfers[i].Method != clusterapi.StreamRecords {
+		if i := next.index(t.Shard, t.To); i >= 0 && !over && stopping[t.From] && next.Transfers[i].recoveredByServer() {
 			next.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
 		}
 		back := restartMove(p, t.Shard, t.To, t.From, plan.Comparing)
@@ -41,6 +41,11 @@ func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.P
 		}
 	}
 	return next
+}
+
+// recoveredByServer reports whether the stream to the replica has failed. An attempt at a WAL delta only sets NoRepair.
+func (t Transfer) recoveredByServer() bool {
+	return t.Stage == plan.Copying && (t.Method != clusterapi.StreamRecords || t.NoRepair)
 }
 
 func (s State) isTemporary(shard plan.ShardName, original, second clusterapi.PeerID) bool {

@@ -11,22 +11,30 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
+const (
+	original, second, none clusterapi.PeerID = 101, 102, 0
+	active, dead                             = clusterapi.Active, clusterapi.Dead
+	stored                                   = `{"temporaries": [{"shard": {"collection": "c", "id": 0}, "from": 101, "to": 102}]}`
+)
+
+func state(factor int, first, other clusterapi.ReplicaState) topology.ClusterState {
+	c := clustertest.New(3)
+	c.Factor, c.Replicas["c"][0].State, c.Replicas["c"][1].State = factor, first, other
+	return c.State()
+}
+
 func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 	t.Parallel()
-	const original, second, none clusterapi.PeerID = 101, 102, 0
-	const active, dead = clusterapi.Active, clusterapi.Dead
-	const stored = `{"temporaries": [{"shard": {"collection": "c", "id": 0}, "from": 101, "to": 102}]}`
-	state := func(factor int, first, other clusterapi.ReplicaState) topology.ClusterState {
-		c := clustertest.New(3)
-		c.Factor, c.Replicas["c"][0].State, c.Replicas["c"][1].State = factor, first, other
-		return c.State()
-	}
 	back := state(1, active, active)
 	comparing := Parse(stored).endTemporaries(back, nil)
 	compared := func(r result) State { return comparing.conclude(back, comparing.Transfers[0].job(back), r, true) }
-	copied := State{}.Begin(back, plan.Move{
+	requested := State{}.Begin(back, plan.Move{
 		Kind: plan.ReplicateShard, Shard: comparing.Temporaries[0].Shard, From: original, To: second, Why: plan.WhyRestart, Method: clusterapi.StreamRecords,
-	}).observe(back, true)
+	})
+	copied := requested.observe(back, true)
+	delta := state(1, active, clusterapi.Recovery)
+	delta.Find("c", 0).Transfers = []clusterapi.Transfer{{From: original, To: second, Method: clusterapi.WALDelta}}
+	recovered := requested.observe(delta, true).endTemporaries(delta, map[clusterapi.PeerID]bool{original: true})
 	for name, c := range map[string]struct {
 		State
 		p                 topology.ClusterState
@@ -35,6 +43,7 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 		"before the stop":                        {Parse(stored), back, original, none},
 		"its copy has failed":                    {Parse(stored), state(1, active, dead), original, second},
 		"its copy differs":                       {copied.conclude(back, copied.Transfers[0].job(back), result{points: 1}, true), back, original, second},
+		"the server has recovered its copy":      {recovered, back, original, second},
 		"the original was Dead without a quorum": {comparing.observe(state(1, dead, active), true), back, none, none},
 		"the original is away":                   {Parse(stored), state(1, dead, active), none, none},
 		"before the comparison":                  {comparing, back, none, none},
@@ -42,6 +51,7 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 		"the original dies again":                {comparing, state(1, dead, active), none, none},
 		"they differ":                            {compared(result{points: 1, returned: 1}), back, none, none},
 		"they are equal":                         {compared(result{}), back, none, second},
+		"an earlier tend found them equal":       {compared(result{}).Resumed(), back, none, none},
 		"the original stops again":               {compared(result{}), back, original, none},
 		"two replicas are required":              {compared(result{}), state(2, active, active), none, none},
 	} {
@@ -54,5 +64,28 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 			dropped = m.From
 		}
 		assert.Equal(t, c.dropped, dropped, name)
+	}
+}
+
+func TestADrainKeepsATemporaryReplicaWhosePeerRestarts(t *testing.T) {
+	t.Parallel()
+	back := state(1, active, active)
+	comparing := Parse(stored).endTemporaries(back, nil)
+	c := clustertest.New(3)
+	c.Factor = 1
+	c.Silence(1)
+	silent, leaving := c.State(), map[clusterapi.PeerID]bool{second: true}
+	for name, s := range map[string]State{
+		"before the comparison": comparing,
+		"they differ":           comparing.conclude(back, comparing.Transfers[0].job(back), result{points: 1}, true),
+	} {
+		s = s.observe(silent, true).endTemporaries(silent, nil)
+		goal := plan.Goal{
+			Leaving: leaving, Running: leaving, Targets: map[clusterapi.PeerID]bool{101: true, 103: true},
+			Received: s.Received(), Differing: s.Differing(), Temporaries: s.Temporaries,
+		}
+		assert.Empty(t, plan.Make(silent, goal).Moves, name)
+		goal.Running = nil
+		assert.NotEmpty(t, plan.Make(silent, goal).Moves, "%s: a peer that has left for good does not hold its drain", name)
 	}
 }

@@ -50,7 +50,6 @@ func (d *draft) finishTransfers() {
 			if r.Stage != Equal {
 				s.doubted = append(s.doubted, r.To)
 			}
-			source, _ := s.On(r.From)
 			switch both := d.serves(s, r.From) && d.serves(s, r.To); {
 			case r.Stage == Failed && d.serves(s, r.From):
 				d.do(s, Move{Kind: DropReplica, From: r.To, Why: r.Why})
@@ -59,8 +58,7 @@ func (d *draft) finishTransfers() {
 			case r.Stage == Returned && both && mayRepair:
 				d.do(s, Move{Kind: ReplicateShard, From: r.From, To: r.To, Overwrites: true, Why: WhyRepair})
 				mayRepair, s.uncompared = false, true
-			// A source that has left for good cannot be compared, and must not keep its drain from ending.
-			case both, source.State == clusterapi.Active && d.goal.Running[r.From] && d.serves(s, r.To):
+			case d.comparable(s, r.From) && d.serves(s, r.To):
 				s.uncompared = true
 			// A source that has missed a write may still be the only replica without the deleted points.
 			case r.From == 0 && !slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return !d.serves(s, id) }):
@@ -76,9 +74,16 @@ func (d *draft) serves(s *shard, id clusterapi.PeerID) bool {
 	return r.State == clusterapi.Active && d.live[id]
 }
 
+// comparable is serves, but includes a leaving peer that does not answer while its pod restarts. One that has left for good
+// cannot be compared, and must not keep its drain from ending.
+func (d *draft) comparable(s *shard, id clusterapi.PeerID) bool {
+	r, _ := s.On(id)
+	return r.State == clusterapi.Active && (d.live[id] || d.goal.Running[id])
+}
+
 // dropLeaver drops the replica of a peer that leaves, unless it may be the only right one.
 func (d *draft) dropLeaver(s *shard, leaver clusterapi.PeerID) {
-	if d.goal.Differing[s.name] && d.serves(s, leaver) {
+	if d.goal.Differing[s.name] && d.comparable(s, leaver) {
 		d.hinder(s, leaver, Differs, fmt.Sprintf("shard %s stays on %s, because its replicas differ: choose the right one with shepherd repair", s.name, d.picture.Name(leaver)))
 		return
 	}

@@ -16,7 +16,7 @@ type Temporary struct {
 func (d *draft) keepTemporaries() {
 	for _, t := range d.goal.Temporaries {
 		for _, s := range d.shards {
-			if s.name == t.Shard && d.serves(s, t.From) && d.serves(s, t.To) && !d.goal.Differing[s.name] {
+			if s.name == t.Shard && d.comparable(s, t.From) && d.comparable(s, t.To) && !d.goal.Differing[s.name] {
 				s.uncompared = true
 			}
 		}

@@ -20,7 +20,7 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 		if l.snapshot.NoState != "" {
 			return
 		}
-		l.comparisons = new(l.snapshot.Comparisons)
+		l.comparisons = new(l.snapshot.Comparisons.Resumed())
 	}
 	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
 		Cluster: p, Began: began, Copying: l.history.Copying, Stopping: l.snapshot.StoppingPeers(p),
