@@ -64,6 +64,8 @@ type Invocation struct {
 	Input bool
 	// namespaced is true if a local command needs the namespace.
 	namespaced bool
+	// unset are the flags of the command that the line does not give.
+	unset []string
 }
 
 // ParsePlugin takes kubectl's flags out of the arguments. Some commands have an --as or a --cluster of their own, so kubectl's must
@@ -88,6 +90,11 @@ func ParsePlugin(args []string) (*Invocation, error) {
 	if err := cmp.Or(kubectl.Parse(own), cmd.ParseFlags(in.Args)); err != nil {
 		return nil, commandline.Usage("%w", err)
 	}
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		if !flag.Changed {
+			in.unset = append(in.unset, flag.Name)
+		}
+	})
 	return in, in.route(cmd)
 }
 
@@ -166,6 +173,12 @@ func (in *Invocation) run(ctx context.Context, version string, p Process) (int, 
 			return kube.ConnectSnapshotsBy(in.kubectl.loader())
 		}
 		return Run(ctx, version, append([]string{}, in.Args...), p), nil // cobra takes nil for the arguments of the process
+	}
+	// Ignoring SHEPHERD_DRY_RUN would delete data, and forwarding variables would send this machine's paths and addresses.
+	for _, flag := range in.unset {
+		if p.Env(variable(flag)) != "" {
+			return 0, commandline.Usage("the command runs in the cluster, which does not get your environment: unset %s, and use --%s", variable(flag), flag)
+		}
 	}
 	release, err := in.kubectl.connect(ctx)
 	if err != nil {

@@ -41,6 +41,24 @@ func TestWhereThePluginRunsACommand(t *testing.T) {
 	}
 }
 
+func TestThePluginIgnoresNoVariable(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	env := map[string]string{"SHEPHERD_DRY_RUN": "true", "SHEPHERD_PLAN": "true"}
+	for line, want := range map[string]string{
+		"prune":           "unset SHEPHERD_DRY_RUN, and use --dry-run",
+		"apply":           "unset SHEPHERD_PLAN, and use --plan",
+		"prune --dry-run": "finding the release",
+		"status":          "finding the release",
+	} {
+		var log strings.Builder
+		args := append(strings.Fields(line), "--kubeconfig", os.DevNull, "--server", server.URL)
+		assert.NotZero(t, RunPlugin(t.Context(), "", args, Process{Out: io.Discard, Err: &log, Env: func(name string) string { return env[name] }}))
+		assert.Contains(t, log.String(), want, line)
+	}
+}
+
 func TestThePluginFollowsAJob(t *testing.T) {
 	t.Parallel()
 	const spec = `"spec": {"template": {"spec": {"containers": [{"name": "backup", "args": ["backup"]}]}}}`
@@ -71,10 +89,11 @@ func TestThePluginFollowsAJob(t *testing.T) {
 	}))
 	defer server.Close()
 	var out, log strings.Builder
+	process := Process{Out: &out, Err: &log, Env: func(string) string { return "" }}
 	args := []string{"backup", "--kubeconfig", os.DevNull, "--server", server.URL, "--max-rate=1Mi"}
-	assert.Equal(t, 1, RunPlugin(t.Context(), "", args, Process{Out: &out, Err: &log}))
+	assert.Equal(t, 1, RunPlugin(t.Context(), "", args, process))
 	assert.Contains(t, log.String(), "name one with --release")
-	assert.Equal(t, 3, RunPlugin(t.Context(), "", append(args, "--release", "q"), Process{Out: &out, Err: &log}))
+	assert.Equal(t, 3, RunPlugin(t.Context(), "", append(args, "--release", "q"), process))
 	assert.Equal(t, "one\ntwo\n", out.String())
 	assert.Contains(t, log.String(), "cannot be pulled")
 }
