@@ -38,6 +38,7 @@ spec:
                 {{- with .Values.volumeSnapshots }}
                 {{- include "qdrant.backup.variables" (merge (include "qdrant.backup.retention" . | fromYaml) (dict
                   "VOLUME_SNAPSHOT_OBJECT" (include "qdrant.volumeSnapshots.name" $)
+                  "STATE_CONFIGMAP" (include "qdrant.shepherd.name" $)
                   "CLASS" .className
                   "SCHEDULE" .schedule
                   "READY_WITHIN" (and .readyWithin (include "qdrant.seconds" .readyWithin))

@@ -11,6 +11,10 @@ rules:
     resources: [volumesnapshots]
     verbs: [create, list, patch, delete]
   - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
+    verbs: [get]
+  - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:
       {{- include "qdrant.shepherd.ordinalNames" (dict "root" . "prefix" "qdrant-storage-") | nindent 6 }}

@@ -126,6 +126,7 @@ type takeSnapshotsOptions struct {
 func (o *takeSnapshotsOptions) addFlags(f *flags) {
 	f.include(&o.clusterFlags, &o.snapshotJobFlags)
 	f.StringVar(&o.config.Class, "class", "", "VolumeSnapshotClass (default: that of the driver)")
+	f.StringVar(&o.config.StateConfigMap, "state-configmap", "", "ConfigMap with the state of tend, to wait for its comparisons of replicas")
 	f.duration(&o.config.Patience, "patience", 30*time.Minute, "how long to wait for the cluster to be stable, and for the driver to create the snapshots")
 	f.StringVar(&o.schedule, "schedule", "0 1 * * *", "schedule of the CronJob")
 	f.duration(&o.readyWithin, "ready-within", 0, "how long to wait for a set to become ready to use; 0: shortly before the next run of --schedule")

@@ -25,6 +25,8 @@ import (
 type TakeOptions struct {
 	// Class is the VolumeSnapshotClass; if it is empty, the default of the driver is used.
 	Class string
+	// StateConfigMap has the state of tend. If it is empty, a set does not wait for the comparisons of replicas.
+	StateConfigMap string
 	// Look returns a picture of the cluster from so many pods. Sync writes the changes of a pod's data volume to its device.
 	Look func(ctx context.Context, pods int) topology.ClusterState
 	Sync func(ctx context.Context, pod string) error
@@ -114,10 +116,17 @@ func (c Client) attempt(ctx context.Context, o TakeOptions) (id string, err erro
 func (c Client) awaitRest(ctx context.Context, o TakeOptions) (cut Cut, claims []*corev1.PersistentVolumeClaim, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Patience)
 	defer cancel()
-	said := ""
+	// A tend that is down must not prevent all sets.
+	said, compareBy := "", time.Now().Add(o.Patience/2)
 	err = wait.Until(ctx, "a cluster at rest", wait.Options{Every: poll, Attempt: callTimeout}, func(ctx context.Context) error {
 		var err error
-		if cut, claims, err = c.look(ctx, o); err != nil && err.Error() != said {
+		if cut, claims, err = c.look(ctx, o); err == nil {
+			if err = c.compared(ctx, o); err != nil && time.Now().After(compareBy) {
+				o.Log.Warn(err.Error() + "; " + mayKeepEither)
+				return nil
+			}
+		}
+		if err != nil && err.Error() != said {
 			said = err.Error()
 			o.Log.Info("waiting for a cluster at rest: " + said)
 		}

@@ -1,0 +1,36 @@
+package volumesnapshot
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+)
+
+// compared returns an error while tend has yet to compare or repair a transferred replica. Such a replica is
+// Active and may hold deleted points, and a restore keeps any one Active replica of a shard.
+func (c Client) compared(ctx context.Context, o TakeOptions) error {
+	if o.StateConfigMap == "" {
+		return nil
+	}
+	data, err := kube.New(c.Core, c.Names).ConfigMap(ctx, o.StateConfigMap)
+	if err != nil {
+		return err
+	}
+	state := consistency.Parse(data[consistency.Key])
+	for _, t := range state.Transfers {
+		// Without a method, only the stage tells a recovered replica from one that is still Dead.
+		if t.Method != "" || t.Stage == plan.Comparing {
+			return fmt.Errorf("tend has yet to compare or repair the replica of shard %s on peer %s", t.Shard, t.To)
+		}
+	}
+	// Only a person resolves a difference, so waiting would not help.
+	for _, difference := range state.Differences {
+		o.Log.Warn(fmt.Sprintf("the replicas of shard %s differ; %s", difference.Shard, mayKeepEither))
+	}
+	return nil
+}
+
+const mayKeepEither = "a restore of this set may keep the wrong replica: run shepherd compare, and take another set when they are equal"
