@@ -41,11 +41,18 @@ func TestAFenceEndsTheServerAndKeepsTheContainer(t *testing.T) {
 
 func TestADrainOutlastsAFence(t *testing.T) {
 	t.Parallel()
+	for _, reason := range []watch.Reason{watch.ForDrain, watch.ForKubernetes} {
+		t.Run(string(reason), func(t *testing.T) { testAHoldOutlastsAFence(t, reason) })
+	}
+}
+
+func testAHoldOutlastsAFence(t *testing.T, reason watch.Reason) {
+	t.Helper()
 	p := underShepherd(t, "q-qdrant-0", `trap 'exit 0' TERM; touch running; echo "runs" >&2; while :; do /bin/sleep 0.01; done`)
 	file, stop := filepath.Join(p.dir, "shepherd", fence.File), filepath.Join(p.dir, "shepherd", watch.StopFile)
 	p.sleeps(t, "0.5")
 	p.start(t).says(t, "runs")
-	require.NoError(t, os.WriteFile(stop, []byte("9999999999 draining\n"), 0o600))
+	require.NoError(t, os.WriteFile(stop, []byte("9999999999 "+reason+"\n"), 0o600))
 	p.terminate(t)
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	p.says(t, "the server is fenced")

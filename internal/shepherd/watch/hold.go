@@ -123,11 +123,15 @@ func (w *watcher) allow(ctx context.Context, s *stop, c StopCase, v StopVerdict)
 func (w *watcher) abandon(ctx context.Context, s *stop) {
 	w.options.Log.Warn("the hook's request ended before the server was allowed to stop", "held", time.Since(s.began).Round(time.Second).String())
 	w.leave(ctx, s)
-	if s.told.ends() {
+	switch {
+	case s.told.ends():
 		w.stop = &stop{began: s.began, told: s.told}
-		return
+	// A fence ends the request of process 1, which then reads from StopFile that the pod may have to be drained.
+	case s.said.Reason == ForKubernetes:
+		w.stop = nil
+	default:
+		w.forgetStop()
 	}
-	w.forgetStop()
 }
 
 // once looks, and takes the permit if nothing else is missing.

@@ -581,6 +581,20 @@ func TestAPIServerAway(t *testing.T) {
 		await(t, answer, "API server does not answer")
 		assert.NotZero(t, testutil.ToFloat64(p.metrics.errors.WithLabelValues("kubernetes")))
 	})
+	inBubble(t, "the server's script still reads the hold after a fence has ended its request", func(t *testing.T) {
+		c, api := newCluster(t, 3), newAPIServer(3)
+		api.away = true
+		p := newSidecar(t, c, api, 0, realTimes)
+		p.awaitReady(t, true)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		p.stop(ctx)
+		p.awaitHold(t, ForKubernetes)
+		cancel()
+		time.Sleep(time.Minute)
+		_, why := p.told(t)
+		assert.Equal(t, string(ForKubernetes), why)
+	})
 	inBubble(t, "also when only the permit is refused", func(t *testing.T) {
 		c, api := newCluster(t, 3), newAPIServer(3)
 		api.noPermit = true

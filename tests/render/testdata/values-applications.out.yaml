@@ -292,11 +292,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
-    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard. So does one that
+    # cannot ask the API server whether it is.
     ends() {
       local from=0 why=''
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
-      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+      [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
       until fenced; do
@@ -2772,7 +2773,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: e6930b44cabb760a7abdbfe68caa929f8ada4e67d8a83feba7a7f9de6d8b7783
+        checksum/config: 40cbdd7ef62748990903cc846855e3e4f2e18be5eafb5fc9f5d3b85ceba90187
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

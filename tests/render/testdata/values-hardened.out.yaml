@@ -294,11 +294,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
-    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard. So does one that
+    # cannot ask the API server whether it is.
     ends() {
       local from=0 why=''
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
-      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+      [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
       until fenced; do
@@ -4525,7 +4526,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 3527422e3e9f5b40c00d1c793a4d88f3fa74a38639c36e0c46bf4e16befc3d87
+        checksum/config: 67d8b4da8df771a59835fd927b7f760ceebdc224cb74031935eead2e74a48f56
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -5101,6 +5102,7 @@ spec:
                 - {name: SHEPHERD_PATIENCE, value: "1800"}
                 - {name: SHEPHERD_RPO, value: "108000"}
                 - {name: SHEPHERD_SCHEDULE, value: "0 1 * * *"}
+                - {name: SHEPHERD_STATE_CONFIGMAP, value: "q-shepherd"}
                 - {name: SHEPHERD_VOLUME_SNAPSHOT_OBJECT, value: "q-qdrant-volumes"}
               # It reads as much of the cluster as tend does.
               resources:
@@ -5240,6 +5242,10 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [create, list, patch, delete]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["q-shepherd"]
+    verbs: [get]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames:

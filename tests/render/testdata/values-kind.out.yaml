@@ -291,11 +291,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
-    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard. So does one that
+    # cannot ask the API server whether it is.
     ends() {
       local from=0 why=''
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
-      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+      [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
       until fenced; do
@@ -2509,7 +2510,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: b91ba0397a084f8a142f3cddb289f14aaf790894a93d2222550c8f06bd956b2c
+        checksum/config: 905bb3b1ef3e0b3869ec0aaefcfcf649db6d1dc405f2042c080e4acbc468c371
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

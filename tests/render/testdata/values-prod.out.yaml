@@ -290,11 +290,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
-    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard. So does one that
+    # cannot ask the API server whether it is.
     ends() {
       local from=0 why=''
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
-      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+      [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
       until fenced; do
@@ -3546,7 +3547,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: efd7b49ff322a48dccdc4b94fae48b8542a399d815f8005100be670189244da1
+        checksum/config: cd2f29a39a9d8f042caa9f2797b0b1347bce647652c995cacb9fc8dbf8cdfc51
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

@@ -293,11 +293,12 @@ data:
     # The sidecar fences a server that is cut off from its peers. It is killed, because after SIGTERM it would go on serving
     # its open connections. The container stays, so that the kubelet's back-off does not delay the next start.
     fenced() { [ -e /qdrant/shepherd/fenced ]; }
-    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard.
+    # A pod that is being drained outlasts a fence, because it may have the only replica of a shard. So does one that
+    # cannot ask the API server whether it is.
     ends() {
       local from=0 why=''
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
-      [ "$stopping" = yes ] && { [ "$why" != draining ] || [ "$EPOCHSECONDS" -ge "$from" ]; }
+      [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
       until fenced; do
@@ -4734,7 +4735,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: baabcc753e906b44c3b94ad15d93afad3041954701b1e178c3c6f1c7456a2990
+        checksum/config: 0b6cb4d86dfa5ebdf5ff54d972ae70e3e2a19cbfb1b94d8a2ca1954c9e20ab8e
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
