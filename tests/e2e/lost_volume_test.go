@@ -101,7 +101,7 @@ func TestLostVolume(t *testing.T) {
 			for _, replica := range shards.Replicas {
 				if uint32(replica.Shard) == shard && replica.State == clusterapi.Active {
 					require.NoError(t, db.UpdateClusterCollectionSetup(t.Context(), client.NewUpdateCollectionClusterReplicateShard(x.collection, &client.ReplicateShard{
-						ShardId: shard, FromPeerId: uint64(replica.Peer), ToPeerId: uint64(joined.PeerID)})))
+						ShardId: shard, FromPeerId: uint64(replica.Peer), ToPeerId: uint64(joined.PeerID), Method: client.ShardTransferMethod_StreamRecords.Enum()})))
 					break
 				}
 			}
