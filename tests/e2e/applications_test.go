@@ -26,6 +26,7 @@ import (
 // TestApplications: Given the production profile with values-applications.yaml; When the API key is rotated and a token is removed; Then
 // each application does what it may and nothing else, old points expire, and the pods' logs name the callers.
 func TestApplications(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	requireImages(t, c, images.Shepherd)
 	file, err := os.ReadFile("../../values/values-applications.yaml")
@@ -115,6 +116,7 @@ func TestApplications(t *testing.T) {
 	})
 	t.Run("revocation_and_retention", func(t *testing.T) {
 		before, shop, support := uids(d.Pods(t)), as(t, "shop"), as(t, "support")
+		expectDenials(d.namespace) // the old tend outlives the Role of the removed token
 		// tend restarts, and begins with a run of the retention.
 		d.Upgrade(t, release.Chart, d.values(t, append(values, "auth: {tokens: {shop: null}}")...))
 		require.EventuallyWithT(t, func(c *assert.CollectT) {

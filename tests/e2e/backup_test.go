@@ -25,6 +25,7 @@ import (
 // TestBackups: Given 100,000 vectors, collections with aliases, shard keys and indexes, and a ledger; When a backup is taken while much goes
 // wrong, and then the namespace is deleted with its Secrets and claims; Then the commands of the runbook restore it into 1, 3 and 5 peers.
 func TestBackups(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	if !c.NodesAreContainers() {
 		t.Skip("SKIP: pods reach a store on this machine only where nodes are its containers; unset E2E_KUBECONFIG")

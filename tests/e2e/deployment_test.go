@@ -315,7 +315,8 @@ func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disru
 	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
 	request := ledger.Collection(name, 6, uint32(factor), uint32(consistency))
-	if d.idleOptimizers {
+	// See TestUpgrades for what a restart of Qdrant 1.18 can lose.
+	if d.idleOptimizers || strings.Contains(images.Qdrant(), ":v1.18.") {
 		request.OptimizersConfig = nil
 	}
 	createCollection(t, d.connect(t, d.keys["api-key"]), request)

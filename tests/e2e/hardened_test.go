@@ -26,6 +26,7 @@ import (
 // TestHardened: Given values-hardened.yaml on top of the production profile, and an objective; When a client connects through the load
 // balancer's Service; Then it speaks TLS to the proxy alone and stays with one peer, and the probe and the volume snapshots work.
 func TestHardened(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	requireNetworkPolicy(t, c)
 	driver := requireCSI(t, c)

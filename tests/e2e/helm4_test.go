@@ -19,6 +19,7 @@ import (
 // by server-side apply, rolls it back and uninstalls it; Then the count is three throughout, the fields change hands as docs/operations/helm.md says,
 // no acknowledged write is lost, and the volumes stay.
 func TestHelm4(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	if err := release.Require(release.Helm3, release.Helm4); err != nil {
 		t.Skipf("SKIP: %v", err)

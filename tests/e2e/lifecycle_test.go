@@ -14,6 +14,7 @@ import (
 // TestLifecycle: Given three peers under shepherd with two copies of each shard; When pods are lost, the cluster grows and shrinks, and a
 // volume is lost; Then no acknowledged write is lost. It is the short form of the suites scaling and losses, for every supported version.
 func TestLifecycle(t *testing.T) {
+	t.Parallel()
 	d := installShepherd(t, requireCluster(t))
 	d.losePods(t)
 	t.Run("3_to_5_to_3", func(t *testing.T) {

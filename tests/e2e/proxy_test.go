@@ -52,6 +52,7 @@ func (d *deployment) exposeProxy(t *testing.T) (p *proxied, grpc []string) {
 // servers are replaced; Then no request fails once it is tried again. And the proxy keeps its promises on headers, ids, large
 // uploads, errors and metrics.
 func TestProxy(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	requireNetworkPolicy(t, c)
 	requireImages(t, c, images.Nginx, images.Shepherd)

@@ -25,6 +25,7 @@ import (
 // onto a smaller volume of another class, once with tend killed and once with a volume that is broken; Then nothing is lost, and the shards
 // are even again.
 func TestReplace(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	driver := requireCSI(t, c)
 	values := []string{smallLogs, "recovery: {deleteClaims: true}", "persistence: {data: {size: 3Gi}}"}

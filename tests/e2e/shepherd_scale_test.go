@@ -216,6 +216,7 @@ autoscaling:
 resources: {requests: {cpu: 250m}}
 `
 	d := installShepherd(t, c, on)
+	d.idleOptimizers = true // the ledger alone must stay below the CPU target
 	x := d.beginLedger(t, 2)
 	step(t, "3 to 4 under load", func() {
 		stop := d.burn(t)

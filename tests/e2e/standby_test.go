@@ -57,6 +57,7 @@ type regions struct {
 // TestStandby: Given two releases with TLS, of which one follows the other; When the runbook switches over under load, fails over through
 // a cut link, and fails back; Then only the failover loses writes, none from before its printed time, and one token works throughout.
 func TestStandby(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	requireNetworkPolicy(t, c)
 	requireImages(t, c, images.Nginx, images.Shepherd)

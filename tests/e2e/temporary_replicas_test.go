@@ -9,6 +9,7 @@ import (
 // TestTemporaryReplicas: Given a collection with one replica under writes; When all pods are replaced; Then each shard has a second replica
 // while its pod is away, no request fails, and none of these replicas stays.
 func TestTemporaryReplicas(t *testing.T) {
+	t.Parallel()
 	const values = "{rollout: {temporaryReplicas: {maxWait: 10m}}, rebalance: {dropSurplus: true}}"
 	d := installShepherd(t, requireCluster(t), smallLogs, values)
 	x := d.beginLedger(t, 1)

@@ -44,6 +44,7 @@ const smallLogs = "wal: {capacityMb: 4}"
 // restored beside the cluster, the volumes grow, their claims are lost, and the set is restored in place; Then the copy has what the set
 // promises, never reaches its source, and the source loses nothing.
 func TestVolumes(t *testing.T) {
+	t.Parallel()
 	c := requireCluster(t)
 	driver := requireCSI(t, c)
 	sized := func(data string) string {

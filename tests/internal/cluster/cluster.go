@@ -71,6 +71,7 @@ type Cluster struct {
 	provider *kind.Provider // nil unless the nodes are containers of this machine's Docker engine
 	loader   kindload.Loader
 	deleted  atomic.Bool
+	csi      sync.Mutex // parallel tests install one driver
 
 	probe    sync.Mutex // guards what follows
 	enforces *bool

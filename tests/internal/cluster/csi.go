@@ -20,6 +20,8 @@ type Driver struct{ StorageClass, SnapshotClass string }
 
 // CSIDriver returns a driver of the cluster. If there is none, it runs the command of InstallCSIVariable; without one, the result is zero.
 func (c *Cluster) CSIDriver(ctx context.Context) (Driver, error) {
+	c.csi.Lock()
+	defer c.csi.Unlock()
 	driver, err := c.findDriver(ctx)
 	install := os.Getenv(InstallCSIVariable)
 	if err != nil || driver != (Driver{}) || install == "" {
