@@ -87,6 +87,17 @@ func (s State) Received() (list []plan.Received) {
 	return list
 }
 
+// Pending returns the replicas that were copied or recovered, and have yet to be compared or repaired.
+func (s State) Pending() (list []plan.Received) {
+	for _, t := range s.Transfers {
+		// Without a method, only the stage tells a recovered replica from one that is still Dead.
+		if t.Method != "" || t.Stage == plan.Comparing {
+			list = append(list, t.Received)
+		}
+	}
+	return list
+}
+
 // Differing returns the shards whose replicas differ.
 func (s State) Differing() map[plan.ShardName]bool {
 	shards := map[plan.ShardName]bool{}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 )
 
 // compared returns an error while tend has yet to compare or repair a transferred replica. Such a replica is
@@ -20,11 +19,8 @@ func (c Client) compared(ctx context.Context, o TakeOptions) error {
 		return err
 	}
 	state := consistency.Parse(data[consistency.Key])
-	for _, t := range state.Transfers {
-		// Without a method, only the stage tells a recovered replica from one that is still Dead.
-		if t.Method != "" || t.Stage == plan.Comparing {
-			return fmt.Errorf("tend has yet to compare or repair the replica of shard %s on peer %s", t.Shard, t.To)
-		}
+	if pending := state.Pending(); len(pending) > 0 {
+		return fmt.Errorf("tend has yet to compare or repair the replica of shard %s on peer %s", pending[0].Shard, pending[0].To)
 	}
 	// Only a person resolves a difference, so waiting would not help.
 	for _, difference := range state.Differences {
