@@ -106,7 +106,7 @@ cluster:
 # @former: vectorsOnDisk, payloadOnDisk
 collection:
   # -- Replicas of each shard. null: 2 with three pods or more, otherwise 1. With 1, the shards of a pod are unavailable
-  # while it restarts.
+  # while it is down, unless a planned restart has made temporary replicas.
   # @type: integer|null
   # @default: 2 when replicas >= 3, else 1
   # @min: 1

@@ -21,7 +21,7 @@ Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
   - disruption budget: node drains can evict all peers at the same time (podDisruptionBudget.enabled)
   - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
-  - copies: the shards of a pod are unavailable while it restarts, and are lost with its volume (collection.replicationFactor)
+  - copies: the shards of a pod are lost with its volume, and unavailable while it is down without temporary replicas (collection.replicationFactor)
   - spread: all peers can run on the same host (podAntiAffinity)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
