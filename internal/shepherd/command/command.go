@@ -105,6 +105,10 @@ func Root(version string, process Process) *cobra.Command {
 			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
 			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (uses your kubeconfig)", optional, &restoreSnapshotsOptions{}),
 			cmd("reclaim", "Release the volumes that an in-place restore retained, once all pods are ready (uses your kubeconfig)", none, &reclaimVolumesOptions{})))
+	if process.kubectl != nil {
+		asPlugin(root)
+		return root
+	}
 	group(chartGroup,
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
@@ -117,9 +121,6 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
 		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}))
-	if process.kubectl != nil {
-		asPlugin(root)
-	}
 	return root
 }
 

@@ -32,6 +32,18 @@ func (o *kubectlFlags) flagSet() *pflag.FlagSet {
 	return set
 }
 
+// readVariables fills the empty ones among the named flags from the environment.
+func (o *kubectlFlags) readVariables(names []string, env func(string) string) {
+	values := map[string]*string{
+		"kubeconfig": &o.kubeconfig, "release": &o.release, "context": &o.overrides.CurrentContext, "namespace": &o.overrides.Context.Namespace,
+	}
+	for _, name := range names {
+		if value := values[name]; value != nil {
+			*value = cmp.Or(*value, env(variable(name)))
+		}
+	}
+}
+
 func (o *kubectlFlags) loader() clientcmd.ClientConfig {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = o.kubeconfig
@@ -75,6 +87,10 @@ func ParsePlugin(args []string) (*Invocation, error) {
 	kubectl, cmd := in.kubectl.flagSet(), Root("", Process{})
 	var own []string
 	for len(args) > 0 {
+		if args[0] == "help" && !cmd.HasParent() {
+			args = slices.Concat(args[1:], []string{"--help"})
+			continue
+		}
 		ofKubectl, ofCommand := flagWords(kubectl, args), flagWords(cmd.Flags(), args)
 		always := cmd.Name() == "bundle" || strings.Split(args[0], "=")[0] == "--namespace"
 		if ofKubectl > 0 && (ofCommand == 0 || always) {
@@ -161,6 +177,8 @@ func RunPlugin(ctx context.Context, version string, args []string, p Process) in
 
 func (in *Invocation) run(ctx context.Context, version string, p Process) (int, error) {
 	if in.Daemon == "" && in.CronJob == "" {
+		// kubectl's flags have replaced those of the command, whose help names a variable for each.
+		in.kubectl.readVariables(in.unset, p.Env)
 		if in.namespaced {
 			namespace, _, err := in.kubectl.loader().Namespace()
 			if err != nil {
@@ -197,6 +215,9 @@ func (in *Invocation) run(ctx context.Context, version string, p Process) (int, 
 // asPlugin adapts the help.
 func asPlugin(root *cobra.Command) {
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
-	root.Long = root.Short + ".\n\nEach command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.\n" +
-		"Put kubectl's --as and --cluster before the command, because some commands have their own."
+	root.SetUsageTemplate(root.UsageTemplate() + `
+Each command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.
+Put kubectl's --as and --cluster before the command, because some commands have their own.
+A command that runs in the cluster gets the chart's settings, including required flags, and none of your variables.
+`)
 }

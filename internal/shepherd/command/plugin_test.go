@@ -28,6 +28,9 @@ func TestWhereThePluginRunsACommand(t *testing.T) {
 		"replace q-0":                              "/ tend/ true [replace q-0]",
 		"erase --replay -":                         "/ tend/ true [erase --replay -]",
 		"backup --help":                            "/ / false [backup --help]",
+		"-n a help standby promote":                "a/ / false [standby promote --help]",
+		"help scale":                               "/ / false [scale --help]",
+		"replace help":                             "/ tend/ true [replace help]",
 		"bundle -n a":                              "a/ / false [bundle]",
 		"tend":                                     "the chart runs tend", "backup --dry": "unknown flag", "restore --identity-file -": "no standard input", "backup now": "usage: ",
 	} {
@@ -57,6 +60,37 @@ func TestThePluginIgnoresNoVariable(t *testing.T) {
 		assert.NotZero(t, RunPlugin(t.Context(), "", args, Process{Out: io.Discard, Err: &log, Env: func(name string) string { return env[name] }}))
 		assert.Contains(t, log.String(), want, line)
 	}
+}
+
+func TestALocalCommandOfThePluginReadsItsVariables(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, "asked for "+r.URL.Path, http.StatusForbidden)
+	}))
+	defer server.Close()
+	for _, c := range []struct{ variable, line, want string }{
+		{"SHEPHERD_CONTEXT", "bundle", `context "v" does not exist`},
+		{"SHEPHERD_NAMESPACE", "bundle", "/namespaces/v/"},
+		{"SHEPHERD_NAMESPACE", "bundle -n flag", "/namespaces/flag/"},
+		{"SHEPHERD_NAMESPACE", "volume-snapshots reclaim --statefulset q", "/namespaces/v/"},
+	} {
+		var log strings.Builder
+		env := map[string]string{c.variable: "v"}
+		args := append(strings.Fields(c.line), "--kubeconfig", os.DevNull, "--server", server.URL)
+		assert.NotZero(t, RunPlugin(t.Context(), "", args, Process{Out: io.Discard, Err: &log, Env: func(name string) string { return env[name] }}))
+		assert.Contains(t, log.String(), c.want, c.line)
+	}
+}
+
+func TestTheHelpOfThePlugin(t *testing.T) {
+	t.Parallel()
+	help := func(args ...string) string {
+		var out strings.Builder
+		assert.Zero(t, RunPlugin(t.Context(), "", args, Process{Out: &out, Err: io.Discard, Env: func(string) string { return "" }}), args)
+		return out.String()
+	}
+	assert.NotContains(t, help("--help"), chartGroup)
+	assert.Contains(t, help("status", "--help"), "--release")
 }
 
 func TestThePluginFollowsAJob(t *testing.T) {
