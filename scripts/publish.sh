@@ -8,6 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 registry=${1:-}
 registry=${registry#oci://}
+registry=${registry%/}
 [ -n "$registry" ] || { echo "make publish: no registry: make publish OCI_REGISTRY=registry.example.org/charts" >&2; exit 2; }
 version=$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml)
 scripts/sign.sh check

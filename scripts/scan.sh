@@ -6,7 +6,11 @@ cd "$(dirname "$0")/.."
 command -v trivy >/dev/null || { echo "make scan: there is no trivy; run: make release-programs" >&2; exit 1; }
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-common=(--quiet --skip-version-check --disable-telemetry --ignorefile "${WAIVERS:-scripts/scan-waivers.yaml}")
+waivers=${WAIVERS:-scripts/scan-waivers.yaml}
+# trivy would report the findings of an expired waiver without saying why they are back.
+expired=$(awk -v today="$(date -u +%F)" '$2 == "id:" { id = $3 } $1 == "expired_at:" && $2 <= today { printf " %s", id }' "$waivers")
+[ -z "$expired" ] || { echo "make scan: these waivers in $waivers have expired; renew or remove them:$expired" >&2; exit 1; }
+common=(--quiet --skip-version-check --disable-telemetry --ignorefile "$waivers")
 render() { helm template q charts/qdrant --kube-version 1.37 --namespace qdrant --set shepherd.image.repository=qdrant-shepherd "$@"; }
 
 if [ "$1" = images ]; then

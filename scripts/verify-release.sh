@@ -4,6 +4,7 @@
 set -euo pipefail
 fail() { echo "make verify-release: $*" >&2; exit 1; }
 registry=${1#oci://}
+registry=${registry%/}
 version=${2:-$(sed -n 's/^version: //p' "$(dirname "$0")/../charts/qdrant/Chart.yaml")}
 version=${version#v}
 [ -n "$registry" ] || fail "no registry: set OCI_REGISTRY"
@@ -24,7 +25,12 @@ unset COSIGN_KEY
 signature=https://sigstore.dev/cosign/sign/v1
 verify() {
   # shellcheck disable=SC2086 # the flags are words
-  cosign verify-attestation "${signer[@]}" ${COSIGN_FLAGS:-} --type "$2" "$3" >/dev/null 2>"$scratch/log" || fail "$3 has no $1 by this signer: $(tail -1 "$scratch/log")"
+  if ! cosign verify-attestation "${signer[@]}" ${COSIGN_FLAGS:-} --type "$2" "$3" >/dev/null 2>"$scratch/log"; then
+    cause=$(tail -1 "$scratch/log")
+    # Anything else, such as an unreadable key, says nothing about the release.
+    [[ $cause =~ no\ matching\ attestations|none\ of\ the\ attestations\ matched ]] || fail "cannot verify the $1 of $3: $cause"
+    fail "$3 has no $1 by this signer: it is unsigned, changed, or signed by another ($cause)"
+  fi
   echo "verified the $1 of $3"
 }
 # shellcheck disable=SC2086 # the flags are words

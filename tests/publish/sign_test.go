@@ -2,7 +2,6 @@ package publish
 
 import (
 	"debug/elf"
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"os"
@@ -30,7 +29,7 @@ func shell(t *testing.T, programs ...string) func(script string) (string, error)
 	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, program := range append(programs, "helm") {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("SKIP: there is no %s; run: make tools release-programs", program)
+			t.Skipf("SKIP: there is no %s; run: make tools programs release-programs", program)
 		}
 	}
 	home := t.TempDir()
@@ -46,7 +45,7 @@ func shell(t *testing.T, programs ...string) func(script string) (string, error)
 }
 
 func TestSignedRelease(t *testing.T) {
-	run, address := shell(t, "cosign", "syft"), registry.Start(t)+"/charts"
+	run, address := shell(t, "cosign", "syft", "jq"), registry.Start(t)+"/charts"
 	works := func(script string) string {
 		t.Helper()
 		out, err := run(script)
@@ -74,15 +73,16 @@ func TestSignedRelease(t *testing.T) {
 
 	vector := regexp.MustCompile(`\S+/qdrant-vector:([^@]+)`).FindStringSubmatch(works(`make publish COSIGN_KEY="$T/cosign.key"`))
 	works(`(cd "$T"; shasum --algorithm 256 program >checksums.txt); COSIGN_KEY="$T/cosign.key" scripts/sign.sh file "$T/checksums.txt"`)
-	works(verify + `ARCHIVES="$T"`)
+	works(verify + `ARCHIVES="$T" OCI_REGISTRY="$OCI_REGISTRY/"`)
 	fails(`COSIGN_PUBLIC_KEY="$T/other.pub"`, "has no signature")
+	fails(`COSIGN_PUBLIC_KEY="$T/absent.pub"`, "cannot verify the signature")
+	fails(`COSIGN_PUBLIC_KEY="$T/cosign.key"`, "cannot verify the signature")
 
 	page, err := os.ReadFile(filepath.Join(root, "docs", "security.md"))
 	require.NoError(t, err)
 	documented := strings.NewReplacer("REGISTRY", address, "VERSION", vector[1]).Replace(regexp.MustCompile("cosign trusted-root[^`]+").FindString(string(page)))
-	payloads := regexp.MustCompile(`"payload":\s*"([^"]+)"`).FindAllStringSubmatch(works(`cd "$T"; `+documented), -1)
-	require.NotEmpty(t, payloads)
-	sbom, err := base64.StdEncoding.DecodeString(payloads[len(payloads)-1][1])
+	works(`cd "$T"; ` + documented)
+	sbom, err := os.ReadFile(filepath.Join(os.Getenv("T"), "sbom.json"))
 	require.NoError(t, err)
 	modules := regexp.MustCompile(`\tdep\t(\S+)\t(v\S+)`).FindAllStringSubmatch(works(`go version -m "$T/program"`), -1)
 	require.NotEmpty(t, modules)
@@ -92,6 +92,9 @@ func TestSignedRelease(t *testing.T) {
 
 	works(`echo >>"$T/program"`)
 	fails(`ARCHIVES="$T"`, "program: FAILED")
+	out, err := run(`cd "$T"; ` + documented)
+	require.Error(t, err)
+	assert.Contains(t, out, "program: FAILED")
 	// The image with that changed byte gets the tag, and an SBOM by the right key.
 	works(`go run ./tools/image -command vector -platform linux/amd64,linux/arm64 $VECTOR_PUSH_FLAGS -push ` + vector[0])
 	works(`cd "$T"; echo '{}' >sbom.json; cosign signing-config create --out config.json
@@ -107,8 +110,9 @@ func TestScan(t *testing.T) {
 	require.NoError(t, err, out)
 	out, err = run(strings.Replace(waived, "YEAR", "2000", 1) + "values/values-prod.yaml")
 	require.Error(t, err)
-	assert.Contains(t, out, "MEDIUM")
-	out, err = run(`echo 'extraContainers: [{name: x, image: "x:1", securityContext: {privileged: true}}]' >"$T/v.yaml"; scripts/scan.sh config "$T/v.yaml"`)
+	assert.Regexp(t, `have expired.* KSV-0036`, out)
+	out, err = run(`echo 'extraContainers: [{name: x, image: "x:1", securityContext: {privileged: true}}]' >"$T/v.yaml"; ` +
+		strings.Replace(waived, "YEAR", "2999", 1) + `"$T/v.yaml"`)
 	require.Error(t, err)
 	assert.Contains(t, out, "securityContext.privileged")
 }
