@@ -105,14 +105,16 @@ func TestSignedRelease(t *testing.T) {
 func TestScan(t *testing.T) {
 	run := shell(t, "trivy")
 	// Whether a waiver has expired is for make scan to say.
-	const waived = `sed 's/expired_at: .*/expired_at: YEAR-01-01/' scripts/scan-waivers.yaml >"$T/w.yaml"; WAIVERS="$T/w.yaml" scripts/scan.sh config `
-	out, err := run(strings.Replace(waived, "YEAR", "2999", 1) + "values/values-prod.yaml")
+	waivedUntil := func(year string) string {
+		return `sed 's/expired_at: .*/expired_at: ` + year + `-01-01/' scripts/scan-waivers.yaml >"$T/w.yaml"; WAIVERS="$T/w.yaml" scripts/scan.sh config `
+	}
+	out, err := run(waivedUntil("2999") + "values/values-prod.yaml")
 	require.NoError(t, err, out)
-	out, err = run(strings.Replace(waived, "YEAR", "2000", 1) + "values/values-prod.yaml")
+	out, err = run(waivedUntil("2000") + "values/values-prod.yaml")
 	require.Error(t, err)
 	assert.Regexp(t, `have expired.* KSV-0036`, out)
 	out, err = run(`echo 'extraContainers: [{name: x, image: "x:1", securityContext: {privileged: true}}]' >"$T/v.yaml"; ` +
-		strings.Replace(waived, "YEAR", "2999", 1) + `"$T/v.yaml"`)
+		waivedUntil("2999") + `"$T/v.yaml"`)
 	require.Error(t, err)
 	assert.Contains(t, out, "securityContext.privileged")
 }
