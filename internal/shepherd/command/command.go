@@ -105,11 +105,7 @@ func Root(version string, process Process) *cobra.Command {
 			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
 			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (uses your kubeconfig)", optional, &restoreSnapshotsOptions{}),
 			cmd("reclaim", "Release the volumes that an in-place restore retained, once all pods are ready (uses your kubeconfig)", none, &reclaimVolumesOptions{})))
-	if process.kubectl != nil {
-		asPlugin(root)
-		return root
-	}
-	group(chartGroup,
+	ofChart := []*cobra.Command{
 		cmd("start", "Decide how the server of this pod may start, and write its arguments (init container)", none, &startOptions{}),
 		cmd("watch", "Decide when this pod is ready and when it may stop (sidecar)", none, &watchOptions{}),
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
@@ -120,7 +116,13 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
-		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}))
+		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}),
+	}
+	if process.kubectl != nil {
+		asPlugin(root, ofChart)
+	} else {
+		group(chartGroup, ofChart...)
+	}
 	return root
 }
 
@@ -138,7 +140,9 @@ type session struct {
 
 func (p Process) command(use, short string, args cobra.PositionalArgs, o options, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: args}
-	cmd.AddCommand(children...)
+	if cmd.AddCommand(children...); len(children) > 0 {
+		cmd.Args = onlySubCommands
+	}
 	f := &flags{Set: commandline.Of(cmd.Flags())}
 	level := f.String("log-level", "info", "debug, info, warn or error")
 	format := f.String("log-format", "json", "json or text")
@@ -162,6 +166,14 @@ func (p Process) command(use, short string, args cobra.PositionalArgs, o options
 		return err
 	}
 	return cmd
+}
+
+// onlySubCommands refuses the arguments of a command that has sub-commands: cobra has found none of that name.
+func onlySubCommands(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return commandline.Usage("unknown command %q; `%s --help` lists the sub-commands", args[0], cmd.CommandPath())
+	}
+	return nil
 }
 
 // untilStopped is for commands that run until they are stopped: it returns nil for that. A start that is stopped

@@ -34,6 +34,7 @@ func TestMistakesInTheCommandLine(t *testing.T) {
 	}{
 		{name: "no such sub-command", args: []string{"drain"}, want: `unknown command "drain"`},
 		{name: "no such flag", args: []string{"status", "--force"}, want: "unknown flag: --force"},
+		{name: "an unknown sub-command", args: []string{"standby", "promot"}, want: "unknown command \"promot\"; `shepherd standby --help` lists"},
 		{name: "an argument too many", args: []string{"status", "now"}, want: "usage: shepherd status [flags]"},
 		{name: "nothing is set", args: []string{"tend"}, env: map[string]string{"SHEPHERD_NAMESPACE": "", "SHEPHERD_STATEFULSET": ""}, want: "set SHEPHERD_STATEFULSET or --statefulset"},
 		{name: "no duration", args: []string{"watch"}, env: map[string]string{"SHEPHERD_MAX_WAIT": "soon"}, want: `SHEPHERD_MAX_WAIT (--max-wait): "soon" is not a duration`},

@@ -32,18 +32,6 @@ func (o *kubectlFlags) flagSet() *pflag.FlagSet {
 	return set
 }
 
-// readVariables fills the empty ones among the named flags from the environment.
-func (o *kubectlFlags) readVariables(names []string, env func(string) string) {
-	values := map[string]*string{
-		"kubeconfig": &o.kubeconfig, "release": &o.release, "context": &o.overrides.CurrentContext, "namespace": &o.overrides.Context.Namespace,
-	}
-	for _, name := range names {
-		if value := values[name]; value != nil {
-			*value = cmp.Or(*value, env(variable(name)))
-		}
-	}
-}
-
 func (o *kubectlFlags) loader() clientcmd.ClientConfig {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = o.kubeconfig
@@ -68,6 +56,8 @@ func (o *kubectlFlags) connect(ctx context.Context) (r plugin.Release, err error
 // Invocation is a command line of the kubectl plugin.
 type Invocation struct {
 	kubectl kubectlFlags
+	// parsed is the flag set that has filled kubectl.
+	parsed *commandline.Set
 	// Args are those for shepherd.
 	Args []string
 	// At most one of Daemon and CronJob names the command of the workload in which they run. Without both, they run here.
@@ -84,7 +74,8 @@ type Invocation struct {
 // come before the command.
 func ParsePlugin(args []string) (*Invocation, error) {
 	in := &Invocation{}
-	kubectl, cmd := in.kubectl.flagSet(), Root("", Process{})
+	in.parsed = commandline.Of(in.kubectl.flagSet())
+	kubectl, cmd := in.parsed.FlagSet, Root("", Process{})
 	var own []string
 	for len(args) > 0 {
 		if args[0] == "help" && !cmd.HasParent() {
@@ -178,7 +169,14 @@ func RunPlugin(ctx context.Context, version string, args []string, p Process) in
 func (in *Invocation) run(ctx context.Context, version string, p Process) (int, error) {
 	if in.Daemon == "" && in.CronJob == "" {
 		// kubectl's flags have replaced those of the command, whose help names a variable for each.
-		in.kubectl.readVariables(in.unset, p.Env)
+		for _, flag := range in.unset {
+			if in.parsed.Lookup(flag) != nil {
+				in.parsed.From(variable(flag), flag)
+			}
+		}
+		if err := in.parsed.Read(p.Env); err != nil {
+			return 0, err
+		}
 		if in.namespaced {
 			namespace, _, err := in.kubectl.loader().Namespace()
 			if err != nil {
@@ -212,8 +210,12 @@ func (in *Invocation) run(ctx context.Context, version string, p Process) (int, 
 	return release.Exec(ctx, in.Daemon, in.Args, streams)
 }
 
-// asPlugin adapts the help.
-func asPlugin(root *cobra.Command) {
+// asPlugin adapts the help. It does not list the chart's commands, which the plugin refuses to run.
+func asPlugin(root *cobra.Command, ofChart []*cobra.Command) {
+	for _, cmd := range ofChart {
+		cmd.Hidden = true
+		root.AddCommand(cmd)
+	}
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
 	root.SetUsageTemplate(root.UsageTemplate() + `
 Each command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.

@@ -90,6 +90,8 @@ func TestTheHelpOfThePlugin(t *testing.T) {
 		return out.String()
 	}
 	assert.NotContains(t, help("--help"), chartGroup)
+	assert.NotContains(t, help("--help"), "generate-key")
+	assert.Contains(t, help("tend", "--help"), "kubectl shepherd tend")
 	assert.Contains(t, help("status", "--help"), "--release")
 }
 
