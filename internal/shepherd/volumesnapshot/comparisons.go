@@ -9,7 +9,8 @@ import (
 )
 
 // compared returns an error while tend has yet to compare or repair a transferred replica. Such a replica is
-// Active and may hold deleted points, and a restore keeps any one Active replica of a shard.
+// Active and may hold deleted points, and a restore keeps any one Active replica of a shard. It also waits for the end of
+// temporary replicas, which a restored cluster would keep: their record is not on the volumes.
 func (c Client) compared(ctx context.Context, o TakeOptions) error {
 	if o.StateConfigMap == "" {
 		return nil
@@ -21,6 +22,11 @@ func (c Client) compared(ctx context.Context, o TakeOptions) error {
 	state := consistency.Parse(data[consistency.Key])
 	if pending := state.Pending(); len(pending) > 0 {
 		return fmt.Errorf("tend has yet to compare or repair the replica of shard %s on peer %s", pending[0].Shard, pending[0].To)
+	}
+	for _, temporary := range state.Temporaries {
+		if !state.Differing()[temporary.Shard] {
+			return fmt.Errorf("tend has yet to drop the temporary replica of shard %s on peer %s", temporary.Shard, temporary.To)
+		}
 	}
 	// Only a person resolves a difference, so waiting would not help.
 	for _, difference := range state.Differences {

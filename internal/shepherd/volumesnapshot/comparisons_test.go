@@ -22,16 +22,19 @@ func TestASetWaitsForComparisons(t *testing.T) {
 	recovered := consistency.State{Transfers: []consistency.Transfer{{Method: "snapshot", Received: plan.Received{Shard: shard, From: 101, To: 102, Stage: plan.Returned}}}}
 	unseen := consistency.State{Transfers: []consistency.Transfer{{Received: plan.Received{Shard: shard, To: 102, Stage: plan.Comparing}}}}
 	dead := consistency.State{Transfers: []consistency.Transfer{{Received: plan.Received{Shard: shard, To: 102, Stage: plan.Copying}}}}
+	temporaries := []plan.Temporary{{Shard: shard, From: 101, To: 102}}
 	for name, c := range map[string]struct {
 		state        consistency.State
 		lasts, waits time.Duration
 		warns        bool
 	}{
-		"tend repairs the replica": {recovered, time.Minute, time.Minute, false},
-		"tend missed the transfer": {unseen, time.Minute, time.Minute, false},
-		"the replica is Dead":      {dead, time.Hour, 0, false},
-		"tend is down":             {recovered, time.Hour, 5 * time.Minute, true},
-		"the replicas differ":      {consistency.State{Differences: []consistency.Difference{{Shard: shard}}}, time.Hour, 0, true},
+		"tend repairs the replica":    {recovered, time.Minute, time.Minute, false},
+		"tend missed the transfer":    {unseen, time.Minute, time.Minute, false},
+		"the replica is Dead":         {dead, time.Hour, 0, false},
+		"a temporary replica exists":  {consistency.State{Temporaries: temporaries}, time.Minute, time.Minute, false},
+		"a temporary replica differs": {consistency.State{Temporaries: temporaries, Differences: []consistency.Difference{{Shard: shard}}}, time.Hour, 0, true},
+		"tend is down":                {recovered, time.Hour, 5 * time.Minute, true},
+		"the replicas differ":         {consistency.State{Differences: []consistency.Difference{{Shard: shard}}}, time.Hour, 0, true},
 	} {
 		inBubble(t, name, func(t *testing.T, w *fixture) {
 			var log strings.Builder

@@ -10,6 +10,7 @@ import (
 
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	snapshotfake "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/fake"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -74,6 +75,17 @@ func newFixture(t *testing.T) *fixture {
 		return false, nil, nil
 	})
 	return w
+}
+
+// setUpdated reports three ready pods, of which so many have the latest revision.
+func (w *fixture) setUpdated(pods int32) {
+	sets := w.core.AppsV1().StatefulSets("production")
+	set, err := sets.Get(w.t.Context(), "q", metav1.GetOptions{})
+	if assert.NoError(w.t, err) {
+		set.Status = appsv1.StatefulSetStatus{Replicas: 3, ReadyReplicas: 3, UpdatedReplicas: pods}
+		_, err = sets.UpdateStatus(w.t.Context(), set, metav1.UpdateOptions{})
+		assert.NoError(w.t, err)
+	}
 }
 
 // finish has a snapshot be ready to use.

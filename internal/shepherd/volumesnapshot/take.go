@@ -57,7 +57,7 @@ var errMoved = errors.New("the cluster has changed while its volumes were cut")
 // Take takes a set and returns it when it is complete. It deletes the snapshots of an attempt that fails.
 func (c Client) Take(ctx context.Context, o TakeOptions) (Set, error) {
 	for attempt := 1; ; attempt++ {
-		id, err := c.attempt(ctx, o)
+		id, err := c.attempt(ctx, o, attempt > 1)
 		if err == nil {
 			return c.get(ctx, id)
 		}
@@ -73,13 +73,18 @@ func (c Client) Take(ctx context.Context, o TakeOptions) (Set, error) {
 }
 
 // attempt returns the ID of its set as soon as a snapshot of it may exist.
-func (c Client) attempt(ctx context.Context, o TakeOptions) (id string, err error) {
-	cut, claims, err := c.awaitRest(ctx, o)
+func (c Client) attempt(ctx context.Context, o TakeOptions, again bool) (id string, err error) {
+	cut, claims, err := c.awaitRest(ctx, o, again)
 	if err != nil {
 		return "", err
 	}
 	started := time.Now()
 	if err := each(ctx, len(claims), syncTimeout, func(ctx context.Context, ordinal int) error { return o.Sync(ctx, c.Names.Pod(ordinal)) }); err != nil {
+		looking, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		if _, _, restless := c.look(looking, o); restless != nil { // the pod may have stopped
+			return "", fmt.Errorf("%w: %w", errMoved, err)
+		}
 		return "", err
 	}
 	id = started.UTC().Format(idLayout)
@@ -112,19 +117,23 @@ func (c Client) attempt(ctx context.Context, o TakeOptions) (id string, err erro
 	return id, c.mark(ctx, set, map[string]string{LabelComplete: "true"}, map[string]string{annotationEnded: ended.UTC().Format(time.RFC3339Nano)})
 }
 
-// awaitRest waits until the cluster can be cut, and returns the data claims of its pods too.
-func (c Client) awaitRest(ctx context.Context, o TakeOptions) (cut Cut, claims []*corev1.PersistentVolumeClaim, err error) {
+// awaitRest waits until the cluster can be cut, and returns the data claims of its pods too. After a failed attempt it
+// also waits for the end of a rollout, which rests between two pods for long enough to use up the others.
+func (c Client) awaitRest(ctx context.Context, o TakeOptions, again bool) (cut Cut, claims []*corev1.PersistentVolumeClaim, err error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Patience)
 	defer cancel()
-	// A tend that is down must not prevent all sets.
-	said, compareBy := "", time.Now().Add(o.Patience/2)
+	// A tend that is down or a stuck rollout must not prevent all sets.
+	said, halfway := "", time.Now().Add(o.Patience/2)
 	err = wait.Until(ctx, "a cluster at rest", wait.Options{Every: poll, Attempt: callTimeout}, func(ctx context.Context) error {
 		var err error
 		if cut, claims, err = c.look(ctx, o); err == nil {
-			if err = c.compared(ctx, o); err != nil && time.Now().After(compareBy) {
+			if err = c.compared(ctx, o); err != nil && time.Now().After(halfway) {
 				o.Log.Warn(err.Error() + "; " + mayKeepEither)
 				return nil
 			}
+		}
+		if err == nil && again && time.Now().Before(halfway) {
+			err = c.rolledOut(ctx)
 		}
 		if err != nil && err.Error() != said {
 			said = err.Error()
@@ -133,6 +142,14 @@ func (c Client) awaitRest(ctx context.Context, o TakeOptions) (cut Cut, claims [
 		return err
 	})
 	return cut, claims, err
+}
+
+func (c Client) rolledOut(ctx context.Context) error {
+	set, err := kube.New(c.Core, c.Names).StatefulSet(ctx)
+	if err == nil && set.Updating {
+		return fmt.Errorf("StatefulSet %s has pods that are not ready or not updated", c.Names.StatefulSet)
+	}
+	return err
 }
 
 func (c Client) look(ctx context.Context, o TakeOptions) (Cut, []*corev1.PersistentVolumeClaim, error) {

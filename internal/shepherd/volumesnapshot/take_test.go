@@ -70,6 +70,45 @@ func TestTake(t *testing.T) {
 		assert.Len(t, w.synced, 6)
 		assert.Len(t, w.sets(), 1)
 	})
+	inBubble(t, "a pod that stops before its sync causes another attempt", func(t *testing.T, w *fixture) {
+		options, back := w.options(), time.Now().Add(3*time.Second)
+		options.Sync = func(context.Context, string) error {
+			if time.Now().After(back) {
+				return nil
+			}
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.change = func(v *topology.View) {
+				if v.Ordinal == 2 && !time.Now().After(back) {
+					v.Err = errors.New("away")
+				}
+			}
+			return errors.New("no route")
+		}
+		set, err := w.Take(t.Context(), options)
+		require.NoError(t, err)
+		assert.True(t, set.Started.After(back))
+	})
+	for name, c := range map[string]struct{ lasts, waits time.Duration }{
+		"a rollout does not use up the attempts": {2 * time.Minute, 2 * time.Minute},
+		"a stuck rollout only delays the set":    {time.Hour, 5 * time.Minute},
+	} {
+		inBubble(t, name, func(t *testing.T, w *fixture) {
+			options, began := w.options(), time.Now()
+			options.Patience = 10 * time.Minute
+			w.setUpdated(1)
+			defer time.AfterFunc(c.lasts, func() { w.setUpdated(3) }).Stop()
+			w.driver = func(s *snapshotv1.VolumeSnapshot) {
+				if time.Since(began) < time.Minute {
+					w.commit++
+				}
+				w.finish(s)
+			}
+			set, err := w.Take(t.Context(), options)
+			require.NoError(t, err)
+			assert.WithinDuration(t, began.Add(c.waits), set.Started, 5*time.Second)
+		})
+	}
 	inBubble(t, "a Dead replica is no obstacle", func(t *testing.T, w *fixture) {
 		w.change = func(v *topology.View) { v.State.Collections[0].Replicas[1].State = clusterapi.Dead }
 		assert.True(t, w.take().Usable())
