@@ -149,6 +149,7 @@ func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kub
 	l.Pod, l.Ordinals, l.Settings = client.Names().Pod, o.replicasLimit, o.settings
 	l.Peer = func(pod string) tend.Peer { return peers.Client(pod) }
 	l.Copying = func() bool { return o.backups.Busy() || o.snapshots.Busy() }
+	l.Restoring = func() bool { return o.backups.Running(job.Restore) }
 	o.restrict(&l)
 	return reconciler{client, l}
 }

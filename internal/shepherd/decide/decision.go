@@ -59,7 +59,7 @@ func Next(f Snapshot, p topology.ClusterState, h History, s Settings) Decision {
 	if f.StatefulSet.Paused {
 		d.Held, d.Paused = "paused by the annotation on the StatefulSet", true
 	}
-	stops := waitingStops(f, p, s)
+	stops := waitingStops(f, p, h, s)
 	d.Goal.Restarting = restarting(stops)
 	d.Plan = plan.Make(p, d.Goal)
 	d.Tasks = append(d.Tasks, answerStops(f, stops, d.Plan.Moves)...)

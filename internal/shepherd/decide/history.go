@@ -19,6 +19,8 @@ type History struct {
 	Relieve, Filled map[clusterapi.PeerID]bool
 	// Copying is true while a backup, a restore or a volume snapshot runs.
 	Copying bool
+	// Restoring is true while a restore runs.
+	Restoring bool
 	// Speed is how many bytes of a shard a transfer moves in a second; 0 until a large one has finished.
 	Speed   float64
 	Lagging []LaggingPeer

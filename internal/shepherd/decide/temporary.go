@@ -35,7 +35,7 @@ type waitingStop struct {
 	disputed bool
 }
 
-func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []waitingStop) {
+func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (stops []waitingStop) {
 	for _, id := range slices.Sorted(maps.Keys(f.StoppingPeers(p))) {
 		m, _ := p.Member(id)
 		pod, _ := f.Pod(m.Ordinal)
@@ -55,6 +55,8 @@ func waitingStops(f Snapshot, p topology.ClusterState, s Settings) (stops []wait
 		switch {
 		case s.TemporaryBytes == 0:
 			stop.refusal = "they are turned off, as on a standby"
+		case h.Restoring: // an upload that ends after the drop would bring the replica back
+			stop.refusal = "a restore runs"
 		case time.Duration(stop.single)*time.Second > claim.HeldStop.Until.Sub(p.At): // a copy takes a second at least
 			stop.refusal = "too little is left of rollout.temporaryReplicas.maxWait"
 		case bytes > s.TemporaryBytes/int64(f.StatefulSet.Replicas):

@@ -27,12 +27,13 @@ func TestTheBoundsOfTemporaryReplicas(t *testing.T) {
 		"exceed its share":   {2 * shardBytes, plenty, time.Minute},
 		"has room for them":  {plenty, shardBytes, time.Minute},
 		"too little is left": {plenty, plenty, time.Millisecond},
+		"a restore runs":     {plenty, plenty, time.Minute},
 	} {
 		s := wellScene(3)
 		s.Factor = 1
 		s.Hold("c", 101)
 		s.Replicas["c"][0].Bytes, s.Replicas["c"][0].Local = shardBytes, true
-		s.f.Pods[0].Deleting = true
+		s.f.Pods[0].Deleting, s.h.Restoring = true, refusal == "a restore runs"
 		s.f.Claims[0].HeldStop = protocol.HeldStop{Pod: s.f.Pods[0].UID, Reason: protocol.HeldForCopies, Until: now.Add(c.left)}
 		for i := range s.f.Claims {
 			s.f.Claims[i].Free, s.f.Claims[i].Size = c.free, plenty

@@ -18,7 +18,8 @@ type Tracker struct {
 	Interval time.Duration
 	Log      *slog.Logger
 
-	busy atomic.Bool
+	busy    atomic.Bool
+	running sync.Map // by operation
 }
 
 // Following says what Follow exports.
@@ -43,6 +44,12 @@ func Gauges(registerer prometheus.Registerer) func(name, help string, labels ...
 
 // Busy reports the last result of Following.Copying.
 func (t *Tracker) Busy() bool { return t.busy.Load() }
+
+// Running reports whether the last report of an operation says that it runs.
+func (t *Tracker) Running(operation string) bool {
+	running, _ := t.running.Load(operation)
+	return running == true
+}
 
 // Follow exports the reports and the listings until the context ends.
 func (t *Tracker) Follow(ctx context.Context, f Following) error {
@@ -76,6 +83,7 @@ func (t *Tracker) followReports(ctx context.Context, f Following, ended chan<- s
 		t.busy.Store(f.Copying(data))
 		for _, operation := range f.Operations {
 			r := Read(data, operation)
+			t.running.Store(operation, r.Running)
 			f.Failed.WithLabelValues(operation).Set(one(r.Error != ""))
 			if r.Running {
 				f.Progress.WithLabelValues(operation).Set(float64(r.Done) / float64(max(1, r.Shards)))

@@ -96,6 +96,7 @@ func (l *loop) observe(ctx context.Context) (topology.ClusterState, error) {
 	p = f.WithoutLostVoters(p)
 	l.snapshot = l.history.Observe(f, p, time.Now())
 	l.history.Avoid, l.history.Copying = l.targets.avoid(time.Now()), l.options.Copying != nil && l.options.Copying()
+	l.history.Restoring = l.options.Restoring != nil && l.options.Restoring()
 	l.pods = map[clusterapi.PeerID]string{}
 	for _, view := range views {
 		if view.Err == nil {

@@ -86,6 +86,8 @@ type Options struct {
 	Leading func() bool
 	// Copying reports whether a backup, a restore or a volume snapshot runs, during which shards are not balanced. It may be nil.
 	Copying func() bool
+	// Restoring reports whether a restore runs, during which no temporary replica is created. It may be nil.
+	Restoring func() bool
 	// Interval is the time between two observations (3 s); Fast is the time while a move of this process is in
 	// progress (0.2 s).
 	Interval, Fast time.Duration
