@@ -78,7 +78,10 @@ func TestFaultsOfTheSource(t *testing.T) {
 		snapshot := must(source.SnapshotShard(ctx, "c", 0))(t)
 		p.from.write(t, "c", 200, 20)
 		p.catchUp(t, "c")
+		holders := p.from.holders(t, "c", 0)
 		require.NoError(t, source.RecoverShard(ctx, "c", 0, snapshot))
+		// The server answers before the sibling is marked Dead, so Active alone does not show that it has been overwritten.
+		eventually(t, "the earlier state on both replicas", func(ctx context.Context) error { return equal(ctx, "c", 0, holders) })
 		require.NoError(t, p.from.AwaitActive(ctx, "c", 2))
 	})
 	scene("rewritten by the optimizer", func() { p.from.write(t, "c", 100, 400) })

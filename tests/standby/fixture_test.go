@@ -217,12 +217,18 @@ func (p *pair) catchUp(t *testing.T, name string) {
 func (p *pair) requireEqual(t *testing.T, name string) {
 	t.Helper()
 	for _, s := range must(must(p.Primary.Majority(t.Context()))(t).Leader.Details(t.Context()))(t)[name].Shards {
-		shard := compare.Shard{Collection: name, ID: s.ID, Settle: time.Millisecond}
-		for _, server := range append(p.to.holders(t, name, s.ID), p.from.holders(t, name, s.ID)[0]) {
-			shard.Replicas = append(shard.Replicas, client(server))
-		}
-		must(shard.Compare(t.Context(), func(d compare.Difference) error { return fmt.Errorf("point %v of shard %d differs", d.ID, s.ID) }))(t)
+		require.NoError(t, equal(t.Context(), name, s.ID, append(p.to.holders(t, name, s.ID), p.from.holders(t, name, s.ID)[0])))
 	}
+}
+
+// equal returns an error unless the servers have the same points in a shard.
+func equal(ctx context.Context, collection string, id clusterapi.ShardID, servers []*qdrantprocess.Server) error {
+	shard := compare.Shard{Collection: collection, ID: id, Settle: time.Millisecond}
+	for _, server := range servers {
+		shard.Replicas = append(shard.Replicas, client(server))
+	}
+	_, err := shard.Compare(ctx, func(d compare.Difference) error { return fmt.Errorf("point %v of shard %d differs", d.ID, id) })
+	return err
 }
 
 // source returns the server from which the first shard is copied.
