@@ -510,9 +510,19 @@ func secondCluster(r *tape) {
 	// It usually follows that leader. Now and then its consensus thread ends before it has reported any leader.
 	r.of.until(r.t, "it takes messages from the leader of the old cluster", func() bool {
 		leader := r.leaderOf(0)
-		return leader != 0 && leader != r.ids[0] && leader == r.leaderOf(1) || r.consensusEnded()
+		return leader != 0 && leader != r.ids[0] && leader == r.leaderOf(1) || r.consensusEnded() || r.leadsInOldTerm()
 	})
 	r.note("and takes messages from the leader of the old cluster")
+}
+
+// leadsInOldTerm reports whether server 0 has elected itself in the term of the old cluster, which it can only have from that cluster's
+// messages. Two leaders of one term ignore each other, so it never follows.
+func (r *tape) leadsInOldTerm() bool {
+	founder, err := r.of.client(0).Cluster(r.t.Context())
+	require.NoError(r.t, err)
+	old, err := r.of.client(1).Cluster(r.t.Context())
+	require.NoError(r.t, err)
+	return founder.Raft.Leader == founder.PeerID && founder.Raft.Term > 1 && founder.Raft.Term == old.Raft.Term
 }
 
 // consensusEnded reports whether server 1 or 2 has reached a server whose consensus thread is gone. That server itself still reports
