@@ -226,7 +226,7 @@ func TestEveryRuleIsBroken(t *testing.T) {
 		message := strings.NewReplacer(`\"`, `"`).Replace(rule[1])
 		pattern := regexp.MustCompile(`%[dsqv]`).ReplaceAllString(regexp.QuoteMeta(message), `.*?`)
 		assert.Regexp(t, pattern, said.String(), "no case breaks this rule")
-		assert.Regexp(t, `^[%a-zA-Z0-9_.]+: .*;? (set|remove|add|lower|write|give) |^%s: the label|; %s$`, message, "the message begins with the key and ends with the fix")
+		assert.Regexp(t, `^[%a-zA-Z0-9_.-]+: .*;? (set|remove|add|lower|write|give|use) |^%s: the label|; %s$`, message, "the message begins with the key and ends with the fix")
 	}
 }
 
