@@ -362,12 +362,26 @@ var changed = map[string]string{
 	"cluster.grpcTimeoutMs":                          `cluster: {grpcTimeoutMs: 500}`,
 	"cluster.connectionTimeoutMs":                    `cluster: {connectionTimeoutMs: 500}`,
 	"networkPolicy.enabled":                          `{networkPolicy: {enabled: false}, proxy: {only: false}}`,
+	"collections":                                    `collections: {c: {config: {vectors: {size: 4, distance: Dot}}}}`,
+	"aliases":                                        `aliases: {a: {collection: c}}`,
+	"auth.tokens":                                    `auth: {tokens: {shop: {collections: {c: read}}}}`,
+	"audit.maxSize":                                  `audit: {maxSize: 77Mi}`,
+	"slo.collections":                                `slo: {collections: {c: {availability: 99}}}`,
+	"slo.recallBudget":                               `slo: {recallBudget: 77Gi}`,
 	"proxy.enabled":                                  `proxy: {enabled: false, only: false}`,
 	"proxy.image.digest":                             `proxy: {image: {digest: sha256:` + strings.Repeat("0", 64) + `}}`,
 	"proxy.headers":                                  `proxy: {headers: {X-Other: other}}`,
 	"proxy.trustedNetworks":                          `proxy: {trustedNetworks: [192.0.2.0/24]}`,
 	"proxy.resources.requests":                       `proxy: {resources: {requests: {cpu: 1m}}}`,
 	"proxy.resources.limits":                         `proxy: {resources: {limits: {cpu: "7"}}}`,
+}
+
+// prerequisites are the values, beyond `everything`, without which a key has no effect.
+var prerequisites = map[string]string{
+	"aliases":                          changed["collections"],
+	"audit.ship.reads":                 `audit: {ship: {enabled: true}}`,
+	"proxy.tls.shareServerCertificate": `proxy: {tls: {existingSecret: null}}`,
+	"slo.recallBudget":                 `slo: {collections: {c: {recall: 0.95}}}`,
 }
 
 // other makes values in which the key has another value than in `everything` or its default.
@@ -459,7 +473,9 @@ func TestEveryKeyIsUsed(t *testing.T) {
 			t.Parallel()
 			values := other(t, key)
 			var used bool
-			switch {
+			switch with := prerequisites[key.Path]; {
+			case with != "":
+				used = rendered(t, everything, short, with, values) != rendered(t, everything, short, with)
 			case strings.HasPrefix(key.Path, "standby."):
 				used = rendered(t, everything, short, asStandby, values) != rendered(t, everything, short, asStandby)
 			case strings.HasPrefix(key.Path, "metrics."):
