@@ -79,7 +79,7 @@ func Root(version string, process Process) *cobra.Command {
 	group("Cluster Management Commands",
 		cmd("scale PODS", "Change the number of pods, draining pods before they are removed", optional, &scaleOptions{}),
 		cmd("replace POD", "Drain the peer of a pod, then replace the peer and its volumes", optional, &replaceOptions{}),
-		cmd("certificates", "Show the certificates that the servers use, and when they expire", none, &certificatesOptions{},
+		cmd("certificates", "Show the certificates that the servers use, and when they expire", onlySubCommands, &certificatesOptions{},
 			cmd("rotate", "Replace the server certificate, and optionally the CA", none, &rotateCertificatesOptions{})))
 	group("Application Commands",
 		cmd("apply", "Create and update the collections and aliases of a values file", none, &applyOptions{}),
@@ -90,7 +90,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("repair COLLECTION/SHARD", "Save the points that differ between replicas, then overwrite the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
 		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
-		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", none, &standbyStatusOptions{},
+		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},
 			cmd("status", "Show the age of each collection's copy", none, &standbyStatusOptions{}),
 			cmd("promote", "Wait for the primary's last writes, then stop following", none, &promoteOptions{}),
 			cmd("rejoin [COLLECTION…]", "Follow the primary, and discard what only this cluster has", cobra.ArbitraryArgs, &rejoinOptions{})))
@@ -100,7 +100,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("restore", "Create collections from a backup", none, &restoreOptions{}),
 		cmd("verify", "Restore a backup into a temporary server, check it, and record the result", none, &verifyOptions{}),
 		cmd("prune", "Delete the backups that have expired", none, &pruneOptions{}),
-		cmd("volume-snapshots", "List the sets of volume snapshots", none, &volumeSnapshotsOptions{},
+		cmd("volume-snapshots", "List the sets of volume snapshots", onlySubCommands, &volumeSnapshotsOptions{},
 			cmd("take", "Take a set of volume snapshots of all peers, and then prune", none, &takeSnapshotsOptions{}),
 			cmd("prune", "Delete the sets that have expired", none, &pruneSnapshotsOptions{}),
 			cmd("restore [SET]", "Create the claims of a new release from a set, by default the newest (uses your kubeconfig)", optional, &restoreSnapshotsOptions{}),
@@ -140,9 +140,7 @@ type session struct {
 
 func (p Process) command(use, short string, args cobra.PositionalArgs, o options, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: args}
-	if cmd.AddCommand(children...); len(children) > 0 {
-		cmd.Args = onlySubCommands
-	}
+	cmd.AddCommand(children...)
 	f := &flags{Set: commandline.Of(cmd.Flags())}
 	level := f.String("log-level", "info", "debug, info, warn or error")
 	format := f.String("log-format", "json", "json or text")
