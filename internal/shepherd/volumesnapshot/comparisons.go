@@ -23,8 +23,9 @@ func (c Client) compared(ctx context.Context, o TakeOptions) error {
 	if pending := state.Pending(); len(pending) > 0 {
 		return fmt.Errorf("tend has yet to compare or repair the replica of shard %s on peer %s", pending[0].Shard, pending[0].To)
 	}
+	differing := state.Differing()
 	for _, temporary := range state.Temporaries {
-		if !state.Differing()[temporary.Shard] {
+		if !differing[temporary.Shard] {
 			return fmt.Errorf("tend has yet to drop the temporary replica of shard %s on peer %s", temporary.Shard, temporary.To)
 		}
 	}
