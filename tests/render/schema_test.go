@@ -472,12 +472,14 @@ func TestEveryKeyIsUsed(t *testing.T) {
 		t.Run(key.Path, func(t *testing.T) {
 			t.Parallel()
 			values := other(t, key)
+			with := prerequisites[key.Path]
+			if strings.HasPrefix(key.Path, "standby.") {
+				with = asStandby
+			}
 			var used bool
-			switch with := prerequisites[key.Path]; {
+			switch {
 			case with != "":
 				used = rendered(t, everything, short, with, values) != rendered(t, everything, short, with)
-			case strings.HasPrefix(key.Path, "standby."):
-				used = rendered(t, everything, short, asStandby, values) != rendered(t, everything, short, asStandby)
 			case strings.HasPrefix(key.Path, "metrics."):
 				used = rendered(t, everything, values) != long
 			default:
