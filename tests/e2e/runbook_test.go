@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -21,12 +22,20 @@ import (
 )
 
 // runbook returns the blocks of commands of a page in docs/operations.
-func runbook(t *testing.T, name string) (blocks []string) {
+func runbook(t *testing.T, name string) []string {
+	t.Helper()
+	return runbookFrom(t, name, "")
+}
+
+// runbookFrom returns those blocks that follow a text, such as a heading.
+func runbookFrom(t *testing.T, name, text string) (blocks []string) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name)
 	require.NoError(t, err)
-	for _, block := range regexp.MustCompile("(?s)```bash\n(.*?)```").FindAllSubmatch(page, -1) {
-		blocks = append(blocks, string(block[1]))
+	_, rest, found := strings.Cut(string(page), text)
+	require.True(t, found, "%s lacks %q", name, text)
+	for _, block := range regexp.MustCompile("(?s)```bash\n(.*?)```").FindAllStringSubmatch(rest, -1) {
+		blocks = append(blocks, block[1])
 	}
 	return blocks
 }

@@ -38,13 +38,18 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// The blocks of commands in standby.md.
-const (
-	setUpStandby = iota
-	switchOver
-	failOver
-	previewRejoin
-	confirmRejoin
+// standbyBlock is a block of commands in standby.md, by its position below a heading.
+type standbyBlock struct {
+	heading string
+	index   int
+}
+
+var (
+	setUpStandby  = standbyBlock{"Set up", 0}
+	switchOver    = standbyBlock{"Switch over", 0}
+	failOver      = standbyBlock{"Fail over", 0}
+	previewRejoin = standbyBlock{"Rejoin", 0}
+	confirmRejoin = standbyBlock{"Rejoin", 1}
 )
 
 // regions are two releases, with a kubeconfig that has a context for each namespace.
@@ -210,11 +215,11 @@ func (r *regions) command(ctx context.Context, script string) *exec.Cmd {
 	return command
 }
 
-func (r *regions) run(t *testing.T, block int) string {
+func (r *regions) run(t *testing.T, block standbyBlock) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
 	defer cancel()
-	script := runbook(t, "standby.md")[block]
+	script := runbookFrom(t, "standby.md", "\n## "+block.heading+"\n")[block.index]
 	output, err := r.command(ctx, script).CombinedOutput()
 	t.Logf("%s\n%s", script, output)
 	require.NoError(t, err)
