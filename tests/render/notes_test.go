@@ -33,7 +33,7 @@ func TestNotes(t *testing.T) {
 		"how to read the key": {values: `auth: {existingSecret: my-keys, keys: {apiKey: main}}`,
 			want: []string{`get secret my-keys -o go-template='{{index .data "main" | base64decode}}'`}, not: []string{"- API key: "}},
 		"a load balancer": {values: `{auth: {existingSecret: s}, loadBalancer: {enabled: true, sourceRanges: [192.0.2.0/24]}}`, want: []string{"get service q-qdrant-lb"}},
-		"TLS":             {values: `tls: {mode: strict, existingSecret: s}`, want: []string{"https://localhost:6333/dashboard"}, not: []string{"- TLS: "}},
+		"TLS":             {values: `tls: {mode: strict, existingSecret: s}`, want: []string{"https://localhost:6333/dashboard", "--resolve q-qdrant:6333:127.0.0.1"}, not: []string{"- TLS: "}},
 		"no dashboard":    {values: `server: {dashboard: false}`, not: []string{"/dashboard"}},
 		"autoscaled":      {values: `autoscaling: {enabled: true, minReplicas: 3, maxReplicas: 12}`, want: []string{"3 to 12 peers (autoscaled)"}},
 		"what is off by default": {

@@ -7,6 +7,7 @@ Connect
   in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+                   unless the certificate names localhost: curl --cacert ca.crt --resolve q-qdrant:6333:127.0.0.1 https://q-qdrant:6333
   dashboard        https://localhost:6333/dashboard (with the port-forward above)
   from outside     kubectl -n qdrant-test get service q-qdrant-lb
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'

@@ -6,6 +6,7 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 Connect
   in the cluster   q-qdrant-proxy.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+                   unless the certificate names localhost: curl --cacert ca.crt --resolve q-qdrant:6333:127.0.0.1 https://q-qdrant:6333
   dashboard        https://localhost:6333/dashboard (with the port-forward above)
   from outside     kubectl -n qdrant-test get service q-qdrant-lb
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
