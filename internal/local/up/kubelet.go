@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/local/controlplane"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -169,9 +170,6 @@ func (k *kubelet) openLog(pod, container string) (*os.File, error) {
 func again(ctx context.Context, run func(ctx context.Context)) {
 	for pause := time.Second; ctx.Err() == nil; pause = min(2*pause, time.Minute) {
 		run(ctx)
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		_ = wait.Sleep(ctx, pause) // the loop ends with the context
 	}
 }
