@@ -54,6 +54,8 @@ type deployment struct {
 	idleOptimizers bool
 	// grpc are addresses of this machine's that lead to any ready pod.
 	grpc []string
+	// blockTargets are URLs that lead to any ready pod. With them, the ledgers also send large updates.
+	blockTargets []string
 	// tls is how to talk to the servers; nil without tls.mode.
 	tls *tls.Config
 }
@@ -72,6 +74,16 @@ func prepare(t *testing.T, c *cluster.Cluster) *deployment {
 	require.NoError(t, err)
 	d.grpc = targets[6334]
 	return d
+}
+
+// sendLargeUpdates has all later ledgers update 500 points at a time too, which the receiver of a stream can miss.
+func (d *deployment) sendLargeUpdates(t *testing.T) {
+	t.Helper()
+	targets, err := d.cluster.Expose(t.Context(), d.namespace, "e2e-rest", selector(), false, 6333)
+	require.NoError(t, err)
+	for _, target := range targets[6333] {
+		d.blockTargets = append(d.blockTargets, "http://"+target)
+	}
 }
 
 // install installs production's values without shepherd, with these over them, and waits for three peers in one cluster.
@@ -327,6 +339,7 @@ func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disru
 func (d *deployment) beginLedgerIn(t *testing.T, config ledger.Config, factor int) *disruption {
 	t.Helper()
 	config.Targets, config.APIKey, config.TLS = d.grpc, d.keys["api-key"], d.tls
+	config.BlockTargets = d.blockTargets
 	l, err := ledger.Start(t.Context(), config)
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Stop() })

@@ -32,6 +32,7 @@ func TestShepherdRollouts(t *testing.T) {
 	c := requireCluster(t)
 	requireImages(t, c, images.QdrantRoot)
 	d := installShepherd(t, c)
+	d.sendLargeUpdates(t)
 
 	t.Run("first_install_without_a_restart", func(t *testing.T) {
 		for _, pod := range d.Pods(t) {

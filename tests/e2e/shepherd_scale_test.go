@@ -29,6 +29,7 @@ func TestShepherdScaling(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	d := installShepherd(t, c)
+	d.sendLargeUpdates(t)
 	l := d.fillLibrary(t)
 
 	t.Run("3_to_5_by_upgrade", func(t *testing.T) {

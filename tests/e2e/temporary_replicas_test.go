@@ -12,6 +12,7 @@ func TestTemporaryReplicas(t *testing.T) {
 	t.Parallel()
 	const values = "{rollout: {temporaryReplicas: {maxWait: 10m}}, rebalance: {dropSurplus: true}}"
 	d := installShepherd(t, requireCluster(t), smallLogs, values)
+	d.sendLargeUpdates(t)
 	x := d.beginLedger(t, 1)
 	d.roll(t, smallLogs, values, "performance: {maxSearchThreads: 2}")
 	for _, pod := range d.Pods(t) {

@@ -42,7 +42,11 @@ func (l *Ledger) JudgeRestored(ctx context.Context, peers []Peer, started, ended
 			if w.ended[i].After(started) {
 				write.Outcome = Unknown
 			}
-			if !w.sent[i].After(ended) {
+			switch {
+			case w.sent[i].After(ended):
+			case write.ID >= l.config.firstBlock():
+				writes = append(writes, writesOfPoints(write)...)
+			default:
 				writes = append(writes, write)
 			}
 		}
@@ -146,6 +150,9 @@ func (l *Ledger) valueOf(point clusterapi.Point) (Value, error) {
 	}
 	if err := json.Unmarshal(point.Vector, &vector); err != nil {
 		return Value{}, fmt.Errorf("decoding its vector: %w", err)
+	}
+	if point.ID.Num >= l.config.firstBlock() {
+		return l.config.blockValue(point.ID.Num, point.Payload, vector), nil
 	}
 	return Value{Seq: seq, Torn: !sameVector(vector, l.config.vectorAt(point.ID.Num, seq))}, nil
 }

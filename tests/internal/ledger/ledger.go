@@ -46,7 +46,11 @@ type Config struct {
 	// Targets are the gRPC addresses, host:port, that requests go to in turn. A request that fails is retried at the
 	// next one.
 	Targets []string
-	APIKey  string
+	// BlockTargets are URLs of the REST API, without TLS. With them, another writer updates 500 points with each request,
+	// BlockRate times a second. Without shepherd's repairs, a transfer can make the verdict bad then.
+	BlockTargets []string
+	BlockRate    float64 // 3
+	APIKey       string
 	// TLS encrypts the connections unless it is nil.
 	TLS *tls.Config
 	// Collection must have unnamed vectors of Dim dimensions.
@@ -77,6 +81,7 @@ func (c Config) withDefaults() Config {
 	c.Readers = cmp.Or(c.Readers, 2)
 	c.IDs = cmp.Or(c.IDs, 64)
 	c.Rate = cmp.Or(c.Rate, 10)
+	c.BlockRate = cmp.Or(c.BlockRate, 3)
 	c.RetryFor = cmp.Or(c.RetryFor, 30*time.Second)
 	c.PerTry = cmp.Or(c.PerTry, 5*time.Second)
 	c.Settle = cmp.Or(c.Settle, 20*time.Second)
@@ -152,14 +157,19 @@ func Start(ctx context.Context, config Config) (*Ledger, error) {
 	for n := range config.Writers {
 		w := newWriter(n, config, l.started)
 		l.writers = append(l.writers, w)
-		l.workers.Go(func() { l.paced(ctx, func() { l.write(ctx, w) }) })
+		l.workers.Go(func() { l.paced(ctx, config.Rate, func() { l.write(ctx, w) }) })
+	}
+	if len(config.BlockTargets) > 0 {
+		w := newBlockWriter(config, l.started)
+		l.writers = append(l.writers, w)
+		l.workers.Go(func() { l.paced(ctx, config.BlockRate, func() { l.writeBlock(ctx, w) }) })
 	}
 	for n := range config.Readers {
 		s := newStream(l.started)
 		l.readers = append(l.readers, s)
 		l.workers.Go(func() {
 			turn := n
-			l.paced(ctx, func() { l.read(ctx, s, turn); turn++ })
+			l.paced(ctx, config.Rate, func() { l.read(ctx, s, turn); turn++ })
 		})
 	}
 	return l, nil
@@ -207,10 +217,10 @@ func (l *Ledger) withAPIKey(
 // UseAPIKey sets the key of all attempts from now on.
 func (l *Ledger) UseAPIKey(key string) { l.apiKey.Store(&key) }
 
-// paced calls act at the configured rate until the ledger is stopped. An act
+// paced calls act so many times a second until the ledger is stopped. An act
 // that is slow delays the next one, it is not made up for.
-func (l *Ledger) paced(ctx context.Context, act func()) {
-	ticker := time.NewTicker(time.Duration(float64(time.Second) / l.config.Rate))
+func (l *Ledger) paced(ctx context.Context, rate float64, act func()) {
+	ticker := time.NewTicker(time.Duration(float64(time.Second) / rate))
 	defer ticker.Stop()
 	for {
 		select {

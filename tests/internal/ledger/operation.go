@@ -46,9 +46,16 @@ func (c Config) send(ctx context.Context, client *qdrant.Client, id, seq uint64)
 	case deletion:
 		answer, err = client.Delete(ctx, &qdrant.DeletePoints{CollectionName: c.Collection, Wait: new(true), Points: qdrant.NewPointsSelector(point)})
 	}
-	// Acknowledged means that the write is in the log: the server has promised to keep it, as with Completed.
-	if status := answer.GetStatus(); err == nil && status != qdrant.UpdateStatus_Completed && status != qdrant.UpdateStatus_Acknowledged {
+	if err != nil {
+		return err
+	}
+	return checkPromised(answer)
+}
+
+// checkPromised returns an error unless the server has promised to keep a write. Acknowledged means that it is in the log.
+func checkPromised(answer *qdrant.UpdateResult) error {
+	if status := answer.GetStatus(); status != qdrant.UpdateStatus_Completed && status != qdrant.UpdateStatus_Acknowledged {
 		return fmt.Errorf("the write was answered with %s", status)
 	}
-	return err
+	return nil
 }

@@ -11,13 +11,13 @@ import (
 // Value is what a replica holds for an id.
 type Value struct {
 	Seq uint64
-	// Torn is true if the vector is not the one that was sent with Seq.
+	// Torn is true if the vector is not the one that was sent with Seq, or if the field of an earlier update is missing.
 	Torn bool
 }
 
 func (v Value) String() string {
 	if v.Torn {
-		return fmt.Sprintf("%d with a vector of another write", v.Seq)
+		return fmt.Sprintf("%d with parts of other writes", v.Seq)
 	}
 	return fmt.Sprint(v.Seq)
 }

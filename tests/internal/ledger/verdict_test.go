@@ -142,7 +142,7 @@ func TestJudge(t *testing.T) {
 			writes: []Write{{ID: 1, Seq: 1, Outcome: acked}},
 			replicas: []ReplicaValues{
 				{Peer: "a", Values: map[uint64]Value{1: {Seq: 1, Torn: true}}}, held("b", 0, 1, 1),
-			}, phantoms: 1, says: "with a vector of another write",
+			}, phantoms: 1, says: "with parts of other writes",
 		},
 		{
 			name:     "a peer that does not know the collection's points",
