@@ -20,6 +20,13 @@ func (c *Client) Upsert(ctx context.Context, collection string, points ...Object
 	return err
 }
 
+// Rewrite replaces a point in all replicas, and waits for it. The shard key is nil without custom sharding.
+func (c *Client) Rewrite(ctx context.Context, collection string, shardKey json.RawMessage, point Point) error {
+	request := Object{"points": []Point{point}, "shard_key": shardKey}
+	_, err := c.call(ctx, "rewriting point "+point.ID.String()+" of collection "+collection, http.MethodPut, collectionPath(collection, "points")+"?wait=true", request)
+	return err
+}
+
 // DeleteMatching deletes the points that match a filter, and waits for it. The shard keys are nil without custom sharding.
 func (c *Client) DeleteMatching(ctx context.Context, collection string, shardKeys []json.RawMessage, filter Object) error {
 	_, err := c.call(ctx, "deleting points of collection "+collection, http.MethodPost, collectionPath(collection, "points", "delete")+"?wait=true", Object{"filter": filter, "shard_key": shardKeys})

@@ -1,5 +1,5 @@
 // Package compare finds the points on which the replicas of a shard differ, while clients write to it. It reads a slice of
-// ids at a time from each replica. Only Overwrite changes anything.
+// ids at a time from each replica. Only Overwrite and Rewrite change anything.
 package compare
 
 import (

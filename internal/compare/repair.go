@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
@@ -22,21 +24,71 @@ type savedPoint struct {
 	Replicas map[clusterapi.PeerID]*clusterapi.Point `json:"replicas"`
 }
 
-// Save is Compare, and writes all versions of each differing point as a line of JSON. It also returns the indexes of the
-// replicas that differ from the right one.
-func (r Report) Save(ctx context.Context, cluster Cluster, to io.Writer, right int) (_ Report, wrong map[int]bool, err error) {
-	wrong = map[int]bool{}
+// fewPoints is the most points of a shard that are rewritten one by one.
+const fewPoints = 100
+
+// Saved is a comparison whose differences are in a file.
+type Saved struct {
+	Report
+	// Right is the index of the replica with the correct data. Wrong has those of the replicas that differ from it, in order.
+	Right int
+	Wrong []int
+	// ids are the first of the differing points.
+	ids []clusterapi.PointID
+}
+
+// Few reports whether Rewrite can repair the shard.
+func (s Saved) Few() bool { return s.Differing <= fewPoints }
+
+// Save is Compare, and writes all versions of each differing point as a line of JSON.
+func (r Report) Save(ctx context.Context, cluster Cluster, to io.Writer, right int) (Saved, error) {
+	var ids []clusterapi.PointID
+	wrong := map[int]bool{}
 	lines := json.NewEncoder(to)
 	compared, err := r.Compare(ctx, cluster, func(d Difference) error {
+		if len(ids) < fewPoints {
+			ids = append(ids, d.ID)
+		}
 		line := savedPoint{Version: 1, Collection: r.Collection, Shard: r.Shard, ID: d.ID, Replicas: map[clusterapi.PeerID]*clusterapi.Point{}}
 		for i, version := range d.Versions {
-			if line.Replicas[r.Replicas[i].Peer] = version; !SamePoint(version, d.Versions[right]) {
+			line.Replicas[r.Replicas[i].Peer] = version
+			if !SamePoint(version, d.Versions[right]) {
 				wrong[i] = true
 			}
 		}
 		return lines.Encode(line)
 	})
-	return compared, wrong, err
+	return Saved{Report: compared, Right: right, Wrong: slices.Sorted(maps.Keys(wrong)), ids: ids}, err
+}
+
+// Rewrite writes the right replica's version of each differing point to all replicas, as a client would. They keep serving.
+//
+// The server has no write that depends on the version of a point. So each point is read again right before it is written, and
+// only a client's write between those two requests can be overwritten.
+func (s Saved) Rewrite(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	right := s.Replicas[s.Right].client
+	keys, err := right.ShardKeys(ctx, s.Collection)
+	if err != nil {
+		return err
+	}
+	for _, id := range s.ids {
+		only := []clusterapi.PointID{id}
+		found, err := right.RetrieveReplica(ctx, s.Collection, s.Shard, only, true)
+		if err != nil {
+			return err
+		}
+		if len(found) == 0 {
+			err = right.DeletePoints(ctx, s.Collection, keys[s.Shard], only)
+		} else {
+			err = right.Rewrite(ctx, s.Collection, keys[s.Shard], found[0])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Overwrite streams the records of one replica onto another, by their indexes, and waits until all replicas are Active. The

@@ -59,6 +59,11 @@ func Open(ctx context.Context, cluster Cluster, collection string, shard cluster
 
 func (r Report) String() string { return fmt.Sprintf("%s/%d", r.Collection, r.Shard) }
 
+// SamePeers reports whether the same peers have the replicas of both reports.
+func (r Report) SamePeers(other Report) bool {
+	return slices.EqualFunc(r.Replicas, other.Replicas, func(a, b Replica) bool { return a.Peer == b.Peer })
+}
+
 // Compare returns an empty report with its results, and calls found with each difference unless it is nil.
 func (r Report) Compare(ctx context.Context, cluster Cluster, found func(Difference) error) (Report, error) {
 	r.Replicas = slices.Clone(r.Replicas)
@@ -87,7 +92,7 @@ func (r Report) Compare(ctx context.Context, cluster Cluster, found func(Differe
 		r.Replicas[i].Points = points
 	}
 	after, err := Open(ctx, cluster, r.Collection, r.Shard)
-	if err == nil && !slices.EqualFunc(r.Replicas, after.Replicas, func(a, b Replica) bool { return a.Peer == b.Peer }) {
+	if err == nil && !r.SamePeers(after) {
 		err = fmt.Errorf("comparing the replicas of shard %s: it has moved meanwhile; try again", r)
 	}
 	return r, err

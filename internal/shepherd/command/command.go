@@ -88,7 +88,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("expire", "Delete the points that are older than their collection's retention", none, &expireOptions{}),
 		cmd("erase", "Delete the points of one subject, check every replica, and record it for restores", none, &eraseOptions{}))
 	group("Recovery Commands",
-		cmd("repair COLLECTION/SHARD", "Save the points that differ between replicas, then overwrite the other replicas from the one you choose", one, &repairOptions{}),
+		cmd("repair COLLECTION[/SHARD]", "Save the points that differ between replicas, then repair the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
 		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
 		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},

@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
@@ -19,55 +23,145 @@ type repairOptions struct {
 
 func (o *repairOptions) addFlags(f *flags) {
 	f.include(&o.replicaFlags)
-	f.must(&o.from, "from", "pod, peer id or URL of the replica with the correct data")
+	f.must(&o.from, "from", "pod, peer id or URL of the replica with the correct data; of several, separated by commas, each shard takes the first that has it")
 	f.must(&o.save, "save", "new file for all versions of the differing points; - is standard output")
 	f.BoolVar(&o.saveOnly, "save-only", false, "write the file, and change nothing")
 }
 
 func (o *repairOptions) run(ctx context.Context, s *session, args []string) error {
-	name, valid := protocol.ParseShard(args[0])
-	if !valid {
-		return commandline.Usage("%q is not of the form COLLECTION/SHARD; shepherd compare lists the shards", args[0])
+	if args[0] == "" {
+		return commandline.Usage("the name of the collection is empty; shepherd compare lists the collections and their shards")
 	}
-	cluster, _, err := o.namedShards(ctx, s, name.String())
+	cluster, shards, err := o.namedShards(ctx, s, args[0])
 	if err != nil {
 		return err
 	}
-	shard, err := compare.Open(ctx, cluster, name.Collection, name.Shard)
-	if err != nil {
-		return err
-	}
-	right := slices.IndexFunc(shard.Replicas, func(one compare.Replica) bool { return o.from == o.replicaName(one) || o.from == one.Peer.String() })
-	if right < 0 {
-		return fmt.Errorf("repairing shard %s: %s has no replica of it; shepherd compare %s --output json lists them", name, o.from, name)
-	}
-	var report compare.Report
-	var wrong map[int]bool
+	// Standard output may be the file.
+	r := repair{repairOptions: o, cluster: cluster, progress: s.Err}
+	var differing []compare.Saved
 	err = writeNew(o.save, s.Out, func(to io.Writer) (err error) {
-		report, wrong, err = shard.Save(ctx, cluster, to, right)
+		differing, err = r.saveAll(ctx, shards, to)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("saving the differing points: %w; nothing was changed", err)
 	}
-	// Standard output may be the file.
-	say := func(text string) { _, _ = io.WriteString(s.Err, text) }
-	say(o.comparedText(comparedShard{Report: report}))
-	if o.saveOnly || len(wrong) == 0 {
+	if o.saveOnly {
 		return nil
 	}
-	for i := range wrong {
-		say(fmt.Sprintf("overwriting the replica on %s\n", o.replicaName(shard.Replicas[i])))
-		if err := shard.Overwrite(ctx, cluster, right, i); err != nil {
+	_, oneShard := protocol.ParseShard(args[0])
+	return r.mendAll(ctx, differing, oneShard)
+}
+
+// repair is one run of the command.
+type repair struct {
+	*repairOptions
+	cluster  clusterclient.Cluster
+	progress io.Writer
+}
+
+func (r repair) say(text string) { _, _ = io.WriteString(r.progress, text) }
+
+// rightReplica returns the index of the replica that --from names first, or -1.
+func (r repair) rightReplica(shard compare.Report) int {
+	for from := range strings.SplitSeq(r.from, ",") {
+		named := func(one compare.Replica) bool { return from == r.replicaName(one) || from == one.Peer.String() }
+		if i := slices.IndexFunc(shard.Replicas, named); i >= 0 {
+			return i
+		}
+	}
+	return -1
+}
+
+// saveAll compares the shards, and returns those that differ.
+func (r repair) saveAll(ctx context.Context, shards []plan.ShardName, to io.Writer) (differing []compare.Saved, err error) {
+	for _, name := range shards {
+		shard, err := compare.Open(ctx, r.cluster, name.Collection, name.Shard)
+		if err != nil {
+			return nil, err
+		}
+		right := r.rightReplica(shard)
+		noSource := fmt.Errorf("repairing shard %s: %s has no replica of it; add one to --from: shepherd compare %s --output json lists them", name, r.from, name)
+		if right < 0 && len(shards) == 1 {
+			return nil, noSource
+		}
+		// Among several shards, an equal one needs no source.
+		saved, err := shard.Save(ctx, r.cluster, to, max(right, 0))
+		if err != nil {
+			return nil, err
+		}
+		r.say(r.comparedText(comparedShard{Report: saved.Report}))
+		if len(saved.Wrong) == 0 {
+			continue
+		}
+		if right < 0 && !r.saveOnly {
+			return nil, noSource
+		}
+		differing = append(differing, saved)
+	}
+	return differing, nil
+}
+
+// mendAll repairs the shards, and compares each again.
+func (r repair) mendAll(ctx context.Context, differing []compare.Saved, wholeReplicas bool) error {
+	var result error
+	for _, saved := range differing {
+		shard, err := compare.Open(ctx, r.cluster, saved.Collection, saved.Shard)
+		if err != nil {
+			return err
+		}
+		if !shard.SamePeers(saved.Report) {
+			return fmt.Errorf("repairing shard %s: it has moved since its comparison; run the command again", shard)
+		}
+		if err := r.mend(ctx, saved, wholeReplicas); err != nil {
+			return err
+		}
+		after, err := shard.Compare(ctx, r.cluster, nil)
+		if err != nil {
+			return err
+		}
+		r.say(r.comparedText(comparedShard{Report: after}))
+		if after.Differing > 0 {
+			result = commandline.ErrReported
+		}
+	}
+	return result
+}
+
+func (r repair) mend(ctx context.Context, saved compare.Saved, wholeReplicas bool) error {
+	rewrites := !wholeReplicas && saved.Few()
+	if rewrites {
+		writable, err := r.writable(ctx, saved.Collection)
+		if err != nil {
+			return err
+		}
+		rewrites = writable
+	}
+	if rewrites {
+		r.say(fmt.Sprintf("rewriting %d points from %s\n", saved.Differing, r.replicaName(saved.Replicas[saved.Right])))
+		if err := saved.Rewrite(ctx); err != nil {
+			return fmt.Errorf("%w; shepherd repair %s overwrites the replicas instead", err, saved.Report)
+		}
+		return nil
+	}
+	for _, i := range saved.Wrong {
+		r.say(fmt.Sprintf("overwriting the replica on %s\n", r.replicaName(saved.Replicas[i])))
+		if err := saved.Overwrite(ctx, r.cluster, saved.Right, i); err != nil {
 			return err
 		}
 	}
-	if report, err = shard.Compare(ctx, cluster, nil); err != nil {
-		return err
-	}
-	say(o.comparedText(comparedShard{Report: report}))
-	if report.Differing > 0 {
-		return commandline.ErrReported
-	}
 	return nil
+}
+
+// writable reports whether a collection takes the writes of clients. A standby's copy and an unfinished restore do not.
+func (r repair) writable(ctx context.Context, collection string) (bool, error) {
+	peers, err := r.cluster.Peers(ctx)
+	if err != nil {
+		return false, err
+	}
+	definition, err := peers.First().Definition(ctx, collection)
+	if err != nil {
+		return false, err
+	}
+	return marks.CheckWritable(definition.Config) == nil, nil
 }

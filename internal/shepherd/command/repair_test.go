@@ -13,6 +13,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // answerOnce answers one request as the peer that its host names. It needs no network, so it works in a synctest bubble.
@@ -47,32 +48,85 @@ func TestWhichReplicasARepairOverwrites(t *testing.T) {
 		line, says string
 		overwrites int
 	}{
-		"one differs":       {nothing, repair, "overwriting the replica on http://3", 1},
-		"two differ":        {nothing, "repair c/0 --from http://3 --save -", "overwriting the replica on http://2", 2},
-		"none differs":      {equal, repair, "3 equal replicas", 0},
-		"only a file":       {nothing, repair + " --save-only", "DIFFER", 0},
-		"no file":           {nothing, "repair c/0 --from 1 --save .", "nothing was changed", 0},
-		"no such source":    {nothing, "repair c/0 --from 7 --save -", "has no replica of it", 0},
-		"no such shard":     {nothing, "repair d/0 --from 1 --save -", "no collection or shard", 0},
-		"no shard is named": {nothing, "repair c --from 1 --save -", "COLLECTION/SHARD", 0},
-		"a Dead replica":    {dead, repair, "Active", 0},
-		"no comparison":     {failing("points/scroll"), repair, "nothing was changed", 0},
-		"no transfer":       {failing("replicate_shard"), repair, "503", 0},
+		"one differs":    {nothing, repair, "overwriting the replica on http://3", 1},
+		"two differ":     {nothing, "repair c/0 --from http://3 --save -", "overwriting the replica on http://2", 2},
+		"none differs":   {equal, repair, "3 equal replicas", 0},
+		"only a file":    {nothing, repair + " --save-only", "DIFFER", 0},
+		"no file":        {nothing, "repair c/0 --from 1 --save .", "nothing was changed", 0},
+		"no such source": {nothing, "repair c/0 --from 7 --save -", "has no replica of it", 0},
+		"no such shard":  {nothing, "repair d/0 --from 1 --save -", "no collection or shard", 0},
+		"a Dead replica": {dead, repair, "Active", 0},
+		"no comparison":  {failing("points/scroll"), repair, "nothing was changed", 0},
+		"no transfer":    {failing("replicate_shard"), repair, "503", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := clusterstub.New(1, 2, 3)
 			cluster.Add("c").Replica(3).IDs = []int{1, 2, 3}
 			c.arrange(cluster)
-			var out strings.Builder
-			process := Process{Env: func(string) string { return "" }, Out: &out, Err: &out}
-			process.Dial = func(context.Context, string, string) (net.Conn, error) {
-				client, server := net.Pipe()
-				go answerOnce(cluster, server)
-				return client, nil
-			}
-			Run(t.Context(), "test", strings.Fields(c.line+" --url http://1,http://2,http://3"), process)
-			assert.Contains(t, out.String(), c.says, name)
+			assert.Contains(t, runOnStub(t, cluster, c.line), c.says, name)
 			assert.Len(t, cluster.Changes(""), c.overwrites, name)
 		})
 	}
+}
+
+func TestWhatTheRepairOfACollectionChanges(t *testing.T) {
+	t.Parallel()
+	const (
+		upsert, deletion, stream = "PUT /collections/c/points", "POST /collections/c/points/delete", "POST /collections/c/cluster"
+		repair                   = "repair c --save - --from "
+	)
+	nothing := func(*clusterstub.Cluster) {}
+	many := func(c *clusterstub.Cluster) {
+		for id := range 101 {
+			c.Collections["c"].Replica(3).IDs = append(c.Collections["c"].Replica(3).IDs, 10+id)
+		}
+	}
+	followed := func(c *clusterstub.Cluster) { c.Collections["c"].Metadata()[marks.Follow] = "{}" }
+	elsewhere := func(c *clusterstub.Cluster) { delete(c.Collections["c"].Shards[1].Replicas, 1) }
+	unreadable := func(c *clusterstub.Cluster) { c.Fail("shards/1/points/scroll", 0) }
+	// In both shards, the replica of peer 3 lacks a point.
+	for name, c := range map[string]struct {
+		arrange    func(*clusterstub.Cluster)
+		line, says string
+		changes    []string
+	}{
+		"points are missing":      {nothing, repair + "1", "rewriting 1 points from http://1", []string{upsert, upsert}},
+		"points are left over":    {nothing, repair + "3", "3 equal replicas", []string{deletion, deletion}},
+		"many differ in a shard":  {many, repair + "1", "overwriting the replica on http://3", []string{stream, upsert}},
+		"a standby's copy":        {followed, repair + "1", "overwriting the replica on http://3", []string{stream, stream}},
+		"a shard has no source":   {elsewhere, repair + "1", "add one to --from", nil},
+		"it has the second one":   {elsewhere, repair + "1,2", "rewriting 1 points from http://2", []string{upsert, upsert}},
+		"a shard cannot be saved": {unreadable, repair + "1", "nothing was changed", nil},
+		"only a file":             {nothing, repair + "1 --save-only", `"shard":1,"id":4`, nil},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := clusterstub.New(1, 2, 3)
+			collection := cluster.Add("c")
+			collection.Shards = append(collection.Shards, cluster.NewShard(1, nil))
+			for _, shard := range collection.Shards {
+				shard.Replicas[3].IDs = []int{1, 2, 3}
+			}
+			c.arrange(cluster)
+			assert.Contains(t, runOnStub(t, cluster, c.line), c.says, name)
+			var changes []string
+			for _, change := range cluster.Changes("") {
+				changes = append(changes, change.Line)
+			}
+			assert.Equal(t, c.changes, changes, name)
+		})
+	}
+}
+
+// runOnStub runs a command against the peers 1, 2 and 3, and returns all that it prints.
+func runOnStub(t *testing.T, cluster *clusterstub.Cluster, line string) string {
+	t.Helper()
+	var out strings.Builder
+	process := Process{Env: func(string) string { return "" }, Out: &out, Err: &out}
+	process.Dial = func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		go answerOnce(cluster, server)
+		return client, nil
+	}
+	Run(t.Context(), "test", strings.Fields(line+" --url http://1,http://2,http://3"), process)
+	return out.String()
 }
