@@ -390,8 +390,8 @@ compare:
   # @min: 0
   # @max: 60000
   requestsPerMinute: 60
-  # -- Repair a replica into which a transfer has brought deleted points back. If false, shepherd only reports it, as it
-  # does all other differences.
+  # -- Repair a replica that has missed deletes or updates during its transfer. If false, shepherd only reports it, as
+  # it does all other differences. A temporary replica is always repaired.
   repairTransfers: true
 
 # -- A peer that is cut off from the others acknowledges writes that are lost later. The fence stops its server until

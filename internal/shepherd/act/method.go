@@ -19,7 +19,8 @@ const KeepSegments = "keep segments"
 // MethodOf returns the method for the transfer of a move, or "" if it has none.
 //
 // A snapshot carries the index along, but lacks the deletes that have hit a segment under optimization. Streamed records
-// are right. Onto an existing replica, the server writes only those that differ, and deletes the others.
+// have them, but a new replica can miss a part of an update that names more than 32 ids. Onto an existing replica, the server
+// writes only the records that differ, deletes the others, and misses no update.
 func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Move) string {
 	switch {
 	case !transfers(m.Kind):

@@ -52,7 +52,7 @@ func (o *tendOptions) addFlags(f *flags) {
 	f.StringVar(&o.loop.Method, "transfer-method", "", "stream_records, snapshot or wal_delta (default: snapshot for a large replica that is not optimizing, else stream_records)")
 	f.restrict("transfer-method", "", "stream_records", "snapshot", "wal_delta")
 	f.IntVar(&o.loop.Compare.RequestsPerMinute, "compare-requests-per-minute", 0, "rate limit of the background comparison of all replicas; 0: no comparison")
-	f.BoolVar(&o.loop.Compare.Repair, "repair-transfers", true, "repair a replica in which deleted points reappeared after a transfer")
+	f.BoolVar(&o.loop.Compare.Repair, "repair-transfers", true, "repair a replica that differs from its source after a transfer")
 	f.Var((*size)(&o.settings.TemporaryBytes), "temporary-replicas-bytes", "size of the shards with one replica that get a second one for the restarts of a rollout; 0: none")
 	f.duration(&o.checkIndexingEvery, "check-indexing-every", time.Minute, "interval at which large collections are checked for a graph")
 	f.publisher(&o.publisher)

@@ -22,7 +22,7 @@ import (
 
 // Settings configure a Comparer.
 type Settings struct {
-	// Repair lets tend repair the receiver of a transfer that has brought deleted points back.
+	// Repair lets tend repair the receiver of a transfer that differs from its source.
 	Repair bool
 	// RequestsPerMinute is the budget of the walk through all shards; 0 turns the walk off.
 	RequestsPerMinute int
@@ -107,13 +107,15 @@ type Observation struct {
 	Copying bool
 	// Stopping are the peers whose pods are being deleted and will come back.
 	Stopping map[clusterapi.PeerID]bool
+	// Overdue are those of them that cannot wait any longer for their temporary replicas.
+	Overdue map[clusterapi.PeerID]bool
 }
 
 // Reconcile returns the state after an observation, with the results of the jobs that have ended, and begins the next
 // jobs. They run until the context ends.
 func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State {
 	p := o.Cluster
-	s = s.observe(p, c.settings.Repair).endTemporaries(p, o.Stopping)
+	s = s.observe(p, c.settings.Repair).endTemporaries(p, o.Stopping).giveUpTemporaries(p, o.Overdue)
 	for l := range lanes {
 		switch r := c.runs[l]; {
 		case r == nil:
@@ -212,10 +214,8 @@ func (c *Comparer) begin(ctx context.Context, l lane, j job, o Observation) *run
 	c.running.Go(func() {
 		defer close(r.done)
 		defer cancel()
-		_, err := shard.Compare(ctx, func(d compare.Difference) error {
-			if r.points++; d.Versions[0] == nil {
-				r.returned++
-			}
+		_, err := shard.Compare(ctx, func(compare.Difference) error {
+			r.points++
 			if l == walk {
 				return errFound
 			}

@@ -26,9 +26,9 @@ func (j job) key() string { return fmt.Sprint(j.shard, j.to, j.since.UnixNano(),
 
 // result is what a job has found.
 type result struct {
-	// points differ. Of them, returned are those that only the first peer lacks.
-	points, returned int
-	err              error
+	// points is how many differ.
+	points int
+	err    error
 }
 
 // jobOf returns the comparison of all replicas of a shard.
@@ -87,38 +87,50 @@ func cannotCompare(err error) bool {
 func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) State {
 	s = s.clone()
 	i := s.index(j.shard, j.to)
-	var t Transfer
-	if i >= 0 {
-		t = s.Transfers[i]
+	if i < 0 {
+		if r.err != nil {
+			return s
+		}
+		return s.withDifference(p, j, r.points, false)
 	}
-	// The routes for single replicas are undocumented. A server without them must still be drained, by the safe method.
-	if cannotCompare(r.err) && i >= 0 && (t.Method == "" || t.Method == clusterapi.StreamRecords) {
+	t := &s.Transfers[i]
+	repairs := s.mayRepair(*t, repair) && t.repairable()
+	// The routes for single replicas are undocumented. A server without them must still be drained, by the safe method:
+	// a second stream brings what the first one has missed.
+	unchecked := cannotCompare(r.err) && (t.Method == "" || t.Method == clusterapi.StreamRecords)
+	if unchecked {
 		r = result{}
 	}
 	switch {
-	case r.err != nil && i >= 0:
-		s.Transfers[i].Error = fmt.Sprintf("%.400s", r.err)
-		return s
 	case r.err != nil:
+		t.Error = fmt.Sprintf("%.400s", r.err)
+		return s
+	case repairs && (r.points > 0 || unchecked):
+		t.Stage, t.Error = plan.Stale, ""
 		return s
 	// The original would recover from that replica after its restart.
-	case r.points > 0 && t.repairable() && s.isTemporary(t.Shard, t.From, t.To):
-		s.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
+	case r.points > 0 && t.onlyFromSource() && s.isTemporary(t.Shard, t.From, t.To):
+		*t = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
 		return s
-	case r.points > 0 && r.points == r.returned && repair && t.repairable():
-		s.Transfers[i].Stage, s.Transfers[i].Error = plan.Returned, ""
-		return s
-	case r.points == 0 && t.Why != "":
-		s.Transfers[i].Stage, s.Transfers[i].Error = plan.Equal, ""
-	case i >= 0:
-		s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	}
+	s = s.withDifference(p, j, r.points, t.Method != "")
+	if r.points == 0 && t.Why != "" {
+		t.Stage, t.Error = plan.Equal, ""
+		return s
+	}
+	s.Transfers = slices.Delete(s.Transfers, i, i+1)
+	return s
+}
+
+// withDifference records how many points a job has found to differ. It changes the Differences of s in place. The difference of a
+// whole replica is recorded even if the list is full.
+func (s State) withDifference(p topology.ClusterState, j job, points int, wholeReplica bool) State {
 	known := slices.IndexFunc(s.Differences, func(d Difference) bool { return d.Shard == j.shard })
 	switch {
-	case r.points > 0 && known >= 0:
-		s.Differences[known].Points = r.points
-	case r.points > 0 && (t.Method != "" || len(s.Differences) < mostRecords):
-		s.Differences = append(s.Differences, Difference{Shard: j.shard, Points: r.points})
+	case points > 0 && known >= 0:
+		s.Differences[known].Points = points
+	case points > 0 && (wholeReplica || len(s.Differences) < mostRecords):
+		s.Differences = append(s.Differences, Difference{Shard: j.shard, Points: points})
 	case known >= 0 && len(j.peers) == len(jobOf(p, j.shard).peers):
 		s.Differences = slices.Delete(s.Differences, known, known+1)
 	}

@@ -17,7 +17,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	source, _ := p.Member(m.From)
 	t := Transfer{
 		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
-		Since:    p.At, Method: m.Method, SourceStarted: source.Started, NoRepair: m.Overwrites,
+		Since:    p.At, Method: m.Method, SourceStarted: source.Started, Repaired: m.Overwrites,
 	}
 	if m.Kind == plan.MoveShard {
 		t.Why = m.Why
@@ -46,7 +46,7 @@ func (s State) observe(p topology.ClusterState, repair bool) State {
 		_, received := shard.On(t.To)
 		switch {
 		case received && len(shard.Replicas) > 1:
-			if t = t.observe(p, shard, repair); t.Stage == plan.Equal && t.Why == "" {
+			if t = t.observe(p, shard, s.mayRepair(t, repair)); t.Stage == plan.Equal && t.Why == "" {
 				continue
 			}
 		case quorum && (t.Stage != plan.Requested || p.At.Sub(t.Since) >= requestedFor):
@@ -99,7 +99,7 @@ func outdated(r topology.Replica) bool {
 	}
 }
 
-func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, repair bool) Transfer {
+func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepair bool) Transfer {
 	before := t.Stage
 	t = t.observeSource(p, shard)
 	receiver, _ := shard.On(t.To)
@@ -119,7 +119,7 @@ func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, repair 
 		t.Stage, t.From, t.Method = plan.Copying, 0, ""
 	case outdated(receiver):
 		t.Stage = plan.Copying
-	case t.Stage == plan.Equal, t.Stage == plan.Returned && repair && t.repairable():
+	case t.Stage == plan.Equal, t.Stage == plan.Stale && mayRepair && t.repairable():
 	case receiver.State == clusterapi.Active:
 		t.Stage = plan.Comparing
 	}
@@ -141,9 +141,17 @@ func (t Transfer) observeSource(p topology.ClusterState, shard topology.Shard) T
 	return t
 }
 
-// repairable reports whether the replica has nothing but what its source gave it, and what clients have written to both.
-// Then points that the source lacks are deleted ones.
-func (t Transfer) repairable() bool { return t.From != 0 && t.Method != "" && !t.NoRepair }
+// onlyFromSource reports whether the replica has nothing but what its source gave it, and what clients have written to both.
+// Wherever the two differ then, the source is right.
+func (t Transfer) onlyFromSource() bool { return t.From != 0 && t.Method != "" && !t.NoRepair }
+
+// repairable reports whether streaming the source onto the replica loses nothing, and has not been tried.
+func (t Transfer) repairable() bool { return t.onlyFromSource() && !t.Repaired }
+
+// mayRepair applies Settings.Repair. A temporary replica is exempt, because tend would otherwise drop it.
+func (s State) mayRepair(t Transfer, repair bool) bool {
+	return repair || s.isTemporary(t.Shard, t.From, t.To)
+}
 
 // Recovering reports whether the server is about to recover a replica, or tries a WAL delta. The snapshot that it falls
 // back to may take only a second, and tend has to see it.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -40,23 +41,23 @@ func picture(text string) topology.ClusterState {
 func TestWhatIsRepaired(t *testing.T) {
 	t.Parallel()
 	const snapshot = "Active Recovery snapshot"
-	returned, whole := result{points: 3, returned: 3}, picture("Active Active")
+	differs, whole := result{points: 3}, picture("Active Active")
 	for name, c := range map[string]struct {
 		seen     []string
 		result   result
 		off      bool
 		repaired bool
 	}{
-		"a snapshot":                    {seen: []string{snapshot}, result: returned, repaired: true},
-		"a WAL delta that falls back":   {seen: []string{"Active Dead", "Active Recovery wal_delta", snapshot}, result: returned, repaired: true},
-		"repairs are off":               {seen: []string{snapshot}, result: returned, off: true},
-		"another difference too":        {seen: []string{snapshot}, result: result{points: 4, returned: 3}},
-		"a WAL delta":                   {seen: []string{"Active Recovery wal_delta"}, result: returned},
-		"a WAL delta after a snapshot":  {seen: []string{snapshot, "Active Recovery wal_delta"}, result: returned},
-		"no transfer was seen":          {seen: []string{"Active Dead"}, result: returned},
-		"the receiver died again":       {seen: []string{snapshot, "Active Dead"}, result: returned},
-		"the source has missed a write": {seen: []string{snapshot, "Dead Active"}, result: returned},
-		"the source has restarted":      {seen: []string{snapshot, "Active Active restarted"}, result: returned},
+		"a snapshot":                    {seen: []string{snapshot}, result: differs, repaired: true},
+		"a WAL delta that falls back":   {seen: []string{"Active Dead", "Active Recovery wal_delta", snapshot}, result: differs, repaired: true},
+		"repairs are off":               {seen: []string{snapshot}, result: differs, off: true},
+		"a stream":                      {seen: []string{"Active Partial stream_records"}, result: differs, repaired: true},
+		"a WAL delta":                   {seen: []string{"Active Recovery wal_delta"}, result: differs},
+		"a WAL delta after a snapshot":  {seen: []string{snapshot, "Active Recovery wal_delta"}, result: differs},
+		"no transfer was seen":          {seen: []string{"Active Dead"}, result: differs},
+		"the receiver died again":       {seen: []string{snapshot, "Active Dead"}, result: differs},
+		"the source has missed a write": {seen: []string{snapshot, "Dead Active"}, result: differs},
+		"the source has restarted":      {seen: []string{snapshot, "Active Active restarted"}, result: differs},
 	} {
 		var s State
 		for _, text := range c.seen {
@@ -94,15 +95,29 @@ func TestAMoveDropsItsSourceOnlyWhenEqual(t *testing.T) {
 	j := begun.Transfers[0].job(p)
 	assert.Zero(t, dropped(begun))
 	assert.Zero(t, dropped(begun.conclude(p, j, result{err: io.EOF}, true)))
-	assert.Zero(t, dropped(begun.conclude(p, j, result{points: 1}, true)))
+	assert.Zero(t, dropped(begun.conclude(p, j, result{points: 1}, false)))
 	assert.EqualValues(t, 1, dropped(begun.conclude(p, j, result{}, true)))
 	assert.EqualValues(t, 2, dropped(begun.observe(picture("Active Dead"), true).observe(p, true)), "the receiver of a failed transfer")
+}
+
+func TestAStreamThatCannotBeComparedIsRepeatedOnce(t *testing.T) {
+	t.Parallel()
+	p, unknown := picture("Active Active"), result{err: features.ErrFailed}
+	move := plan.Move{Kind: plan.MoveShard, Shard: words, From: 1, To: 2, Method: clusterapi.StreamRecords, Why: plan.WhyDrain}
+	s := State{}.Begin(p, move).observe(p, true)
+	s = s.conclude(p, s.Transfers[0].job(p), unknown, true)
+	require.Equal(t, plan.Stale, s.Transfers[0].Stage)
+
+	move.Kind, move.Overwrites = plan.ReplicateShard, true
+	s = s.Begin(p, move).observe(p, true)
+	s = s.conclude(p, s.Transfers[0].job(p), unknown, true)
+	assert.Equal(t, plan.Equal, s.Transfers[0].Stage)
 }
 
 func TestStoredState(t *testing.T) {
 	t.Parallel()
 	const stored = `{"transfers":[{"shard":{"collection":"words","id":0},"from":1,"to":2,"why":"drain","stage":"comparing","since":"2026-12-27T10:00:00Z",` +
-		`"method":"snapshot","sourceStarted":"2026-12-26T10:00:00Z","noRepair":true,"error":"EOF"}],"differences":[{"shard":{"collection":"words","id":3},"points":20}]}`
+		`"method":"snapshot","sourceStarted":"2026-12-26T10:00:00Z","noRepair":true,"repaired":true,"error":"EOF"}],"differences":[{"shard":{"collection":"words","id":3},"points":20}]}`
 	assert.Equal(t, "comparisons.v1", Key)
 	assert.JSONEq(t, stored, Parse(stored).String())
 	assert.Equal(t, plan.Comparing, Parse(stored).Transfers[0].Stage)

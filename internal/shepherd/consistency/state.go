@@ -36,8 +36,10 @@ type Transfer struct {
 	Method string `json:"method,omitempty"`
 	// SourceStarted identifies the process of the source. One that has restarted may have lost writes.
 	SourceStarted time.Time `json:"sourceStarted,omitzero"`
-	// NoRepair is true if the replica was repaired once, or if its source can no longer be trusted.
+	// NoRepair is true if the source can no longer be trusted to have every write that the replica has.
 	NoRepair bool `json:"noRepair,omitempty"`
+	// Repaired is true if the transfer is a repair. A replica gets one.
+	Repaired bool `json:"repaired,omitempty"`
 	// Error is why the last comparison has failed.
 	Error string `json:"error,omitempty"`
 }

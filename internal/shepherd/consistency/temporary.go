@@ -43,6 +43,21 @@ func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.P
 	return next
 }
 
+// giveUpTemporaries fails the temporary replicas that have not compared equal when their originals must stop. Such a replica
+// would serve stale points, and the original might be recovered from it.
+func (s State) giveUpTemporaries(p topology.ClusterState, overdue map[clusterapi.PeerID]bool) State {
+	s = s.clone()
+	for i, t := range s.Transfers {
+		// A replica that no peer shows yet cannot be dropped, and its record would be forgotten.
+		exists := t.Stage != plan.Requested
+		unconfirmed := t.onlyFromSource() && s.isTemporary(t.Shard, t.From, t.To)
+		if exists && unconfirmed && overdue[t.From] {
+			s.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
+		}
+	}
+	return s
+}
+
 // recoveredByServer reports whether the stream to the replica has failed. An attempt at a WAL delta only sets NoRepair.
 func (t Transfer) recoveredByServer() bool {
 	return t.Stage == plan.Copying && (t.Method != clusterapi.StreamRecords || t.NoRepair)

@@ -1,6 +1,7 @@
 package consistency
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -31,7 +32,6 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 	requested := State{}.Begin(back, plan.Move{
 		Kind: plan.ReplicateShard, Shard: comparing.Temporaries[0].Shard, From: original, To: second, Why: plan.WhyRestart, Method: clusterapi.StreamRecords,
 	})
-	copied := requested.observe(back, true)
 	delta := state(1, active, clusterapi.Recovery)
 	delta.Find("c", 0).Transfers = []clusterapi.Transfer{{From: original, To: second, Method: clusterapi.WALDelta}}
 	recovered := requested.observe(delta, true).endTemporaries(delta, map[clusterapi.PeerID]bool{original: true})
@@ -42,14 +42,13 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 	}{
 		"before the stop":                        {Parse(stored), back, original, none},
 		"its copy has failed":                    {Parse(stored), state(1, active, dead), original, second},
-		"its copy differs":                       {copied.conclude(back, copied.Transfers[0].job(back), result{points: 1}, true), back, original, second},
 		"the server has recovered its copy":      {recovered, back, original, second},
 		"the original was Dead without a quorum": {comparing.observe(state(1, dead, active), true), back, none, none},
 		"the original is away":                   {Parse(stored), state(1, dead, active), none, none},
 		"before the comparison":                  {comparing, back, none, none},
 		"it dies before that":                    {comparing, state(1, active, dead), none, none},
 		"the original dies again":                {comparing, state(1, dead, active), none, none},
-		"they differ":                            {compared(result{points: 1, returned: 1}), back, none, none},
+		"they differ":                            {compared(result{points: 1}), back, none, none},
 		"they are equal":                         {compared(result{}), back, none, second},
 		"an earlier tend found them equal":       {compared(result{}).Resumed(), back, none, none},
 		"the original stops again":               {compared(result{}), back, original, none},
@@ -64,6 +63,56 @@ func TestWhenATemporaryReplicaIsDropped(t *testing.T) {
 			dropped = m.From
 		}
 		assert.Equal(t, c.dropped, dropped, name)
+	}
+}
+
+func TestAPodDoesNotStopInFavourOfAnUnconfirmedReplica(t *testing.T) {
+	t.Parallel()
+	p, stopping := state(1, active, active), map[clusterapi.PeerID]bool{original: true}
+	// Another shard is not whole, and repairs are off: neither delays the repair of a temporary replica.
+	p.Doubts = append(p.Doubts, topology.Doubt{Text: "another shard is being copied"})
+	stream := plan.Move{
+		Kind: plan.ReplicateShard, Shard: Parse(stored).Temporaries[0].Shard, From: original, To: second,
+		Why: plan.WhyRestart, Method: clusterapi.StreamRecords,
+	}
+	repair := stream
+	repair.Why, repair.Overwrites = plan.WhyRepair, true
+	compared := func(s State, points int) State {
+		return s.conclude(p, s.Transfers[0].job(p), result{points: points}, false)
+	}
+	copied := State{}.Begin(p, stream).observe(p, false)
+	stale := compared(copied, 1)
+	repairing := state(1, active, clusterapi.Partial)
+	repairing.Find("c", 0).Transfers = []clusterapi.Transfer{{From: original, To: second, Method: clusterapi.StreamRecords}}
+	repaired := stale.Begin(p, repair).observe(repairing, false).endTemporaries(repairing, stopping).observe(p, false)
+	restarted := Parse(copied.String())
+	restarted.Transfers[0].NoRepair = true
+
+	const nothing = plan.Kind("")
+	for name, c := range map[string]struct {
+		State
+		overdue bool
+		next    plan.Kind
+		waits   bool
+	}{
+		"it is being compared":             {copied, false, nothing, true},
+		"it differs":                       {stale, false, plan.ReplicateShard, true},
+		"it is equal after its repair":     {compared(repaired, 0), false, nothing, false},
+		"it differs after its repair":      {compared(repaired, 1), false, plan.DropReplica, true},
+		"no time is left to compare it":    {copied, true, plan.DropReplica, true},
+		"no time is left to repair it":     {stale, true, plan.DropReplica, true},
+		"no time is left, but it is equal": {compared(copied, 0), true, nothing, false},
+		"it may have the only right data":  {restarted, true, nothing, true},
+	} {
+		s := c.observe(p, false).endTemporaries(p, stopping).giveUpTemporaries(p, map[clusterapi.PeerID]bool{original: c.overdue})
+		next := nothing
+		for _, m := range plan.Make(p, plan.Goal{Received: s.Received(), Differing: s.Differing(), Temporaries: s.Temporaries}).Moves {
+			next = m.Kind
+			assert.Equal(t, second, cmp.Or(m.To, m.From), "%s: the original is neither dropped nor overwritten", name)
+		}
+		assert.Equal(t, c.next, next, name)
+		assert.Equal(t, c.waits, len(s.Received()) > 0, name)
+		assert.Empty(t, s.Differences, name)
 	}
 }
 

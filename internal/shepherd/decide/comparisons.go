@@ -15,9 +15,9 @@ func comparisonNotes(f Snapshot, p topology.ClusterState) (notes []Note) {
 	}
 	for _, t := range f.Comparisons.Transfers {
 		switch replica := fmt.Sprintf("shard %s on %s", t.Shard, p.Name(t.To)); {
-		case t.Stage == plan.Returned:
+		case t.Stage == plan.Stale:
 			notes = append(notes, Note{Reason: PointsReturned, Warning: true, Text: fmt.Sprintf(
-				"a transfer has brought deleted points back into %s: it is repaired from %s once all replicas are Active", replica, p.Name(t.From))})
+				"%s has missed deletes or updates during its transfer: it is repaired from %s, at the latest once all replicas are Active", replica, p.Name(t.From))})
 		case t.Error != "":
 			notes = append(notes, Note{Reason: ComparisonFails, Subject: replica, Warning: true, Text: fmt.Sprintf("%s could not be compared after its transfer, which is tried again: %s", replica, t.Error)})
 		}

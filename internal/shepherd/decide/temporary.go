@@ -24,6 +24,35 @@ func (f Snapshot) StoppingPeers(p topology.ClusterState) map[clusterapi.PeerID]b
 	return stopping
 }
 
+// dropTime is the least time that tend leaves itself to drop temporary replicas before a pod stops without its answer.
+const dropTime = 10 * time.Second
+
+// giveUpAt returns when tend drops the temporary replicas of a stop that have not compared equal.
+func giveUpAt(held protocol.HeldStop) time.Time {
+	latest := cmp.Or(held.Latest, held.Until) // a sidecar of an earlier release waits no longer
+	return latest.Add(-max(dropTime, latest.Sub(held.Until)/2))
+}
+
+// requestForCopies returns the request of a peer's pod for temporary replicas, unless it has none or tend has answered it.
+func (f Snapshot) requestForCopies(m topology.Member) (held protocol.HeldStop, open bool) {
+	pod, _ := f.Pod(m.Ordinal)
+	claim, _ := f.claim(m.Ordinal)
+	held = claim.HeldStop
+	return held, held.Pod == pod.UID && held.Reason == protocol.HeldForCopies && claim.CopiedFor != pod.UID
+}
+
+// OverduePeers returns the stopping peers that cannot wait any longer for their temporary replicas.
+func (f Snapshot) OverduePeers(p topology.ClusterState) map[clusterapi.PeerID]bool {
+	overdue := map[clusterapi.PeerID]bool{}
+	for id := range f.StoppingPeers(p) {
+		m, _ := p.Member(id)
+		held, open := f.requestForCopies(m)
+		// A stop that has gone on to wait for something else no longer waits for tend.
+		overdue[id] = !open || p.At.After(giveUpAt(held))
+	}
+	return overdue
+}
+
 // waitingStop is a stop that waits for tend's answer about temporary replicas.
 type waitingStop struct {
 	peer clusterapi.PeerID
@@ -39,10 +68,11 @@ func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (s
 	for _, id := range slices.Sorted(maps.Keys(f.StoppingPeers(p))) {
 		m, _ := p.Member(id)
 		pod, _ := f.Pod(m.Ordinal)
-		claim, _ := f.claim(m.Ordinal)
-		if held := claim.HeldStop; held.Pod != pod.UID || held.Reason != protocol.HeldForCopies || claim.CopiedFor == pod.UID || p.At.After(held.Until) {
+		held, open := f.requestForCopies(m)
+		if !open {
 			continue
 		}
+		left := min(held.Until.Sub(p.At), giveUpAt(held).Sub(p.At))
 		stop, bytes, unknown := waitingStop{peer: id, pod: pod}, int64(0), false
 		for _, r := range p.Replicas(id) {
 			shard, _ := p.Shard(r.Collection, r.Shard)
@@ -57,7 +87,7 @@ func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (s
 			stop.refusal = "they are turned off, as on a standby"
 		case h.Restoring: // an upload that ends after the drop would bring the replica back
 			stop.refusal = "a restore runs"
-		case time.Duration(stop.single)*time.Second > claim.HeldStop.Until.Sub(p.At): // a copy takes a second at least
+		case time.Duration(stop.single)*time.Second > left: // a copy takes a second at least
 			stop.refusal = "too little is left of rollout.temporaryReplicas.maxWait"
 		case bytes > s.TemporaryBytes/int64(f.StatefulSet.Replicas):
 			stop.refusal = "its shards exceed its share of rollout.temporaryReplicas.maxBytes"

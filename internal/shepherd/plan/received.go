@@ -7,8 +7,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// Received is a replica that a transfer creates or overwrites as a whole. A snapshot can bring deleted points back, so the
-// source stays until the two are compared.
+// Received is a replica that a transfer creates or overwrites as a whole. A snapshot can bring deleted points back, and
+// a stream can miss updates, so the source stays until the two are compared.
 type Received struct {
 	Shard ShardName `json:"shard"`
 	// From is 0 if the source is unknown, or has not been Active all the time since.
@@ -29,7 +29,7 @@ const (
 	Comparing Stage = "comparing"
 	Equal     Stage = "equal"
 	Failed    Stage = "failed"   // the transfer of a move has failed, and its receiver is to be dropped
-	Returned  Stage = "returned" // its only difference is points that the source lacks, and it is to be repaired
+	Stale     Stage = "returned" // it differs from its source, and is to be repaired; the text is a stored one
 )
 
 // finishTransfers plans what follows a transfer, and keeps drains and balancing off the shards that wait for it.
@@ -47,25 +47,46 @@ func (d *draft) finishTransfers() {
 			if _, there := s.On(r.To); !there || s.frozen != "" {
 				continue
 			}
-			if r.Stage != Equal {
-				s.doubted = append(s.doubted, r.To)
-			}
-			switch both := d.serves(s, r.From) && d.serves(s, r.To); {
-			case r.Stage == Failed && d.serves(s, r.From):
-				d.do(s, Move{Kind: DropReplica, From: r.To, Why: r.Why})
-			case r.Stage == Equal && both && len(s.Transfers) == 0:
-				d.do(s, Move{Kind: DropReplica, From: r.From, Why: r.Why})
-			case r.Stage == Returned && both && mayRepair:
-				d.do(s, Move{Kind: ReplicateShard, From: r.From, To: r.To, Overwrites: true, Why: WhyRepair})
-				mayRepair, s.uncompared = false, true
-			case d.comparable(s, r.From) && d.serves(s, r.To):
-				s.uncompared = true
-			// A source that has missed a write may still be the only replica without the deleted points.
-			case r.From == 0 && !slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return !d.serves(s, id) }):
-				s.uncompared = true
+			if d.finishTransfer(s, r, mayRepair) {
+				mayRepair = false
 			}
 		}
 	}
+}
+
+// finishTransfer plans what follows one transfer, and reports whether that is a repair.
+func (d *draft) finishTransfer(s *shard, r Received, mayRepair bool) (repairs bool) {
+	if r.Stage != Equal {
+		s.doubted = append(s.doubted, r.To)
+	}
+	both := d.serves(s, r.From) && d.serves(s, r.To)
+	repairs = r.Stage == Stale && both && (mayRepair || d.isExtra(r))
+	switch {
+	case repairs:
+		d.do(s, Move{Kind: ReplicateShard, From: r.From, To: r.To, Overwrites: true, Why: WhyRepair})
+		s.uncompared = true
+	case r.Stage == Failed && d.serves(s, r.From):
+		d.do(s, Move{Kind: DropReplica, From: r.To, Why: r.Why})
+	case r.Stage == Equal && both && len(s.Transfers) == 0:
+		d.do(s, Move{Kind: DropReplica, From: r.From, Why: r.Why})
+	case d.awaitsComparison(s, r):
+		s.uncompared = true
+	}
+	return repairs
+}
+
+// awaitsComparison reports whether a received replica can still be compared.
+func (d *draft) awaitsComparison(s *shard, r Received) bool {
+	// A source that has missed a write may still be the only replica without the deleted points.
+	if r.From == 0 {
+		return !slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return !d.serves(s, id) })
+	}
+	return d.comparable(s, r.From) && d.serves(s, r.To)
+}
+
+// isExtra reports whether a shard has all its required replicas without the received one. Its repair then costs no redundancy.
+func (d *draft) isExtra(r Received) bool {
+	return r.Why != "" || slices.Contains(d.goal.Temporaries, Temporary{Shard: r.Shard, From: r.From, To: r.To})
 }
 
 // serves reports whether the peer is live and has an Active replica of the shard.

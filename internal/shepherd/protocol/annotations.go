@@ -91,6 +91,8 @@ type HeldStop struct {
 	// At is when this was written, Until when the wait for this reason ends at the latest.
 	At    time.Time `json:"at"`
 	Until time.Time `json:"until"`
+	// Latest is only set for HeldForCopies. A stop waits until then for the temporary replicas that have begun before Until.
+	Latest time.Time `json:"latest,omitzero"`
 }
 
 // String returns the value of AnnotationHeldStop.

@@ -1,6 +1,9 @@
 package tend
 
 import (
+	"encoding/json"
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
@@ -27,8 +31,14 @@ type busyPair struct {
 
 func newBusyPair(t *testing.T) busyPair {
 	t.Helper()
+	return newPair(t, func(server busytest.Server) { server.Create(t, "busy") })
+}
+
+// newPair is newBusyPair with a collection that the caller creates.
+func newPair(t *testing.T, create func(busytest.Server)) busyPair {
+	t.Helper()
 	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{}).Servers
-	busytest.Server{URL: servers[0].URL()}.Create(t, "busy")
+	create(busytest.Server{URL: servers[0].URL()})
 	if _, err := clusterapi.New(servers[0].URL(), "").ReplicaStatus(t.Context(), "busy", 0); err == nil {
 		slices.Reverse(servers)
 		servers[0].Name, servers[1].Name = servers[1].Name, servers[0].Name
@@ -69,6 +79,42 @@ func TestAMoveBringsNoDeletedPointBack(t *testing.T) {
 			assert.Equal(t, method != "", strings.Contains(b.logged(), "why=repair"))
 		})
 	}
+}
+
+// TestAMoveUnderLargeUpdatesEndsByItself: each update leaves a field of its own in 500 points, so that no later one hides its loss.
+func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
+	slowtest.Skip(t)
+	const points, perUpdate, mostUpdates = 6000, 500, 600
+	b := newPair(t, func(server busytest.Server) {
+		server.Call(t, http.MethodPut, "/collections/busy?timeout=120", `{"vectors": {"size": 4, "distance": "Dot"}, "shard_number": 1}`)
+		server.Upsert(t, "busy", 0, points, 4)
+	})
+	b.scale(1)
+	b.run(b.options)
+
+	repairing := func() bool { return strings.Contains(b.logged(), "why=repair") || b.points(1) < 0 }
+	b.await("the move", func() bool { return strings.Contains(b.logged(), "started: move") })
+	updates := 0
+	for ; updates < mostUpdates && !repairing(); updates++ {
+		// The stream begins with the lowest ids, so the receiver lacks the first ids of each update.
+		var ids []int
+		for id := points - 1 - updates%(points/perUpdate); id >= 0; id -= points / perUpdate {
+			ids = append(ids, id)
+		}
+		body, err := json.Marshal(clusterapi.Object{"points": ids, "payload": clusterapi.Object{fmt.Sprint("u", updates): true}})
+		require.NoError(t, err)
+		resttest.OK(t, "", http.MethodPost, b.clients[1].URL()+"/collections/busy/points/payload?wait=true", string(body))
+	}
+	b.await("the drop of the source", func() bool { return b.points(1) < 0 })
+
+	page, err := b.clients[0].ScrollReplica(t.Context(), "busy", 0, clusterapi.ScrollRequest{Limit: points, WithPayload: true})
+	require.NoError(t, err)
+	fields := 0
+	for _, point := range page.Points {
+		fields += len(point.Payload)
+	}
+	assert.Equal(t, updates*perUpdate, fields)
+	t.Logf("%d updates; repaired: %t", updates, strings.Contains(b.logged(), "why=repair"))
 }
 
 func TestWithoutRepairsTheSourceStays(t *testing.T) {

@@ -3,7 +3,9 @@ package watch
 import (
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // ForCopies holds a stop while tend gives its shards temporary replicas.
@@ -11,10 +13,60 @@ const ForCopies Reason = protocol.HeldForCopies
 
 func (c StopCase) copyDeadline() time.Duration { return min(c.Limits.CopyWait, c.waiver()) }
 
+// ShardRef names a shard.
+type ShardRef struct {
+	Collection string
+	Shard      clusterapi.ShardID
+}
+
+// noteOnlyReplicas adds the shards whose only replica is on a peer to a set.
+func noteOnlyReplicas(set map[ShardRef]bool, p topology.ClusterState, peer clusterapi.PeerID) {
+	for _, r := range p.Replicas(peer) {
+		shard, _ := p.Shard(r.Collection, r.Shard)
+		if len(shard.Replicas) == 1 {
+			set[ShardRef{r.Collection, r.Shard}] = true
+		}
+	}
+}
+
+// tendMayAnswer reports whether tend can still give its answer about temporary replicas, and the stop wants it.
+func (c StopCase) tendMayAnswer() bool {
+	possible := c.APIAway == 0 && c.OwnPod.Deleting && !c.StatefulSet.Paused && c.Claim.Name != ""
+	return possible && c.Claim.CopiedFor != c.OwnPod.UID && !c.overridden(ForCopies)
+}
+
+// waitsForCopies returns the hold of a stop that waits for temporary replicas.
+func (c StopCase) waitsForCopies() (v StopVerdict, held bool) {
+	switch {
+	case c.heals():
+		return StopVerdict{}, false
+	case c.awaitsCopies():
+		return hold(ForCopies, "waiting up to %s for shepherd tend to give the shards with one replica a temporary second one", c.copyDeadline()), true
+	case c.awaitsComparison():
+		return hold(ForCopies, "waiting up to %s for shepherd tend to compare the temporary replicas with their originals", c.waiver()), true
+	default:
+		return StopVerdict{}, false
+	}
+}
+
+// awaitsComparison reports whether a shard has got its second replica during this stop, and tend has yet to confirm or drop it.
+// The server calls a replica Active even if its transfer has missed updates.
+func (c StopCase) awaitsComparison() bool {
+	if c.Limits.CopyWait == 0 || c.Held >= c.waiver() || !c.tendMayAnswer() {
+		return false
+	}
+	for ref := range c.WereOnly {
+		shard, _ := c.Picture.Shard(ref.Collection, ref.Shard)
+		if len(shard.Replicas) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
 // awaitsCopies reports whether the pod may have a shard that is meant to have one replica, and tend may still answer.
 func (c StopCase) awaitsCopies() bool {
-	possible := c.APIAway == 0 && c.OwnPod.Deleting && !c.StatefulSet.Paused && c.Claim.Name != ""
-	if !possible || c.Held >= c.copyDeadline() || c.Claim.CopiedFor == c.OwnPod.UID || c.overridden(ForCopies) {
+	if c.Held >= c.copyDeadline() || !c.tendMayAnswer() {
 		return false
 	}
 	// A request outlasts an election.

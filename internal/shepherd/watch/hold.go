@@ -20,6 +20,8 @@ type stop struct {
 	began  time.Time
 	told   asked // the latest answers of the API server
 	fenced bool
+	// wereOnly is StopCase.WereOnly.
+	wereOnly map[ShardRef]bool
 	// permitted is true if the pod holds the stop permit, which it last took at renewed.
 	permitted bool
 	renewed   time.Time
@@ -125,7 +127,7 @@ func (w *watcher) abandon(ctx context.Context, s *stop) {
 	w.leave(ctx, s)
 	switch {
 	case s.told.ends():
-		w.stop = &stop{began: s.began, told: s.told}
+		w.stop = &stop{began: s.began, told: s.told, wereOnly: s.wereOnly}
 	// A fence ends the request of process 1, which then reads from StopFile that the pod may have to be drained.
 	case s.said.Reason == ForKubernetes:
 		w.stop = nil
@@ -188,10 +190,11 @@ func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVer
 	if v.Reason == ForShards || v.Reason == ForVoters || v.Reason == ForTrial {
 		longest = c.waiver()
 	}
+	var latest time.Time
 	if v.Reason == ForCopies {
-		longest = c.copyDeadline()
+		longest, latest = c.copyDeadline(), s.began.Add(c.waiver())
 	}
-	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest)}
+	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest), Latest: latest}
 	if !w.tell(ctx, protocol.AnnotationHeldStop, s.reported.String()) && v.Reason == ForCopies {
 		s.reported = protocol.HeldStop{} // it is a request, so it is repeated at once
 	}
@@ -244,8 +247,12 @@ func (w *watcher) gather(ctx context.Context, s *stop, reports bool) StopCase {
 	now := time.Now()
 	fenced, _ := w.fence.Fenced()
 	s.fenced = s.fenced || fenced
+	if s.wereOnly == nil {
+		s.wereOnly = map[ShardRef]bool{}
+	}
+	noteOnlyReplicas(s.wereOnly, s.picture, seen.self.Peer)
 	return StopCase{
-		Fenced:  s.fenced,
+		Fenced: s.fenced, WereOnly: s.wereOnly,
 		Held:    now.Sub(s.began),
 		Limits:  w.options.limits(),
 		Pod:     w.options.Pod,

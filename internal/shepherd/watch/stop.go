@@ -85,6 +85,8 @@ type StopCase struct {
 	Fenced bool
 	// Permitted is true if the pod holds the stop permit.
 	Permitted bool
+	// WereOnly are the shards whose only replica was on this peer at any time during this stop.
+	WereOnly map[ShardRef]bool
 	// ListsOnly is true if the peers were not asked for their shards. Nothing is released on such a picture.
 	ListsOnly bool
 }
@@ -324,8 +326,8 @@ func (c StopCase) restart() StopVerdict {
 	if quorum, _ := c.Picture.Quorum(); quorum && c.Self.Peer != 0 && !c.Picture.Joined(c.Self.Peer) {
 		return release(Removed, "peer %s is not a member of the cluster, so stopping it loses nothing", c.Self.Peer)
 	}
-	if c.awaitsCopies() && !c.heals() {
-		return hold(ForCopies, "waiting up to %s for shepherd tend to give the shards with one replica a temporary second one", c.copyDeadline())
+	if v, held := c.waitsForCopies(); held {
+		return v
 	}
 	waits := c.waitsForPeers()
 	if c.heals() {

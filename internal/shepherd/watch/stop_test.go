@@ -44,6 +44,13 @@ func TestMayStop(t *testing.T) {
 		c.Picture.Collections[0].ReplicationFactor = 1
 		c.OwnPod.UID, c.Claim.Name, c.Limits.CopyWait, c.Permitted = "p", "claim", c.Held+time.Second, true
 	}
+	copied := func(c *StopCase) {
+		c.WereOnly = map[ShardRef]bool{}
+		noteOnlyReplicas(c.WereOnly, c.Picture, c.Self.Peer)
+		c.Picture = newFixture(3).shard(0, active, active).draw()
+		c.Picture.Collections[0].ReplicationFactor = 1
+		c.Held += time.Second
+	}
 	for _, c := range []struct {
 		name    string
 		edits   []edit
@@ -78,6 +85,10 @@ func TestMayStop(t *testing.T) {
 			c.Picture = newFixture(3).shard(0, active, active).draw()
 			c.Picture.Collections[0].Keyed = true
 		}}, reason: ForCopies},
+		{name: "a replica that has begun in time must be compared", edits: []edit{single, copied}, reason: ForCopies},
+		{name: "until tend confirms it", edits: []edit{single, copied, func(c *StopCase) { c.Claim.CopiedFor = "p" }}, release: true, reason: Permitted},
+		{name: "or the longest wait is over", edits: []edit{single, copied, func(c *StopCase) { c.Held = c.waiver() }}, release: true, reason: Permitted},
+		{name: "an older second replica is not waited for", edits: []edit{single, copied, func(c *StopCase) { c.WereOnly = nil }}, release: true, reason: Permitted},
 		{name: "or does not answer in time", edits: []edit{single, func(c *StopCase) { c.Held += time.Second }}, release: true, reason: Permitted},
 
 		{name: "namespace ends", edits: []edit{func(c *StopCase) { c.StatefulSet.NamespaceEnding, c.Held = true, 0 }}, release: true, reason: Gone},
