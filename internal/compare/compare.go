@@ -66,7 +66,8 @@ type comparison struct {
 // Compare calls found with each lasting difference, in order of the ids, and returns the number of points of each replica.
 // An error of found ends it.
 //
-// A difference lasts if it stays the same while all writes that were under way are applied.
+// A difference lasts if it stays the same while all writes that were under way are applied. Other fields and vectors of its
+// point may change meanwhile.
 func (s Shard) Compare(ctx context.Context, found func(Difference) error) ([]int64, error) {
 	c := &comparison{Shard: s, limit: firstPage, most: mostPage}
 	counts, suspects, bytes, confirmed := make([]int64, len(s.Replicas)), slice{}, 0, time.Now()
@@ -174,7 +175,7 @@ func (c *comparison) dropChanged(ctx context.Context, suspects slice) error {
 		}
 		for _, id := range page() {
 			switch was := suspects[id]; {
-			case slices.EqualFunc(was, now[id], SamePoint):
+			case slices.EqualFunc(was, now[id], SamePoint), partStillDiffers(was, now[id]):
 			// A write by a filter also changes a point that should not be there.
 			case slices.Contains(was, nil) && slices.EqualFunc(was, now[id], func(a, b *clusterapi.Point) bool { return (a == nil) == (b == nil) }):
 				suspects[id] = detached(now[id])

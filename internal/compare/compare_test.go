@@ -3,6 +3,7 @@ package compare
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -63,6 +64,46 @@ func (l lagging) ReplicaStatus(context.Context, string, clusterapi.ShardID) (sta
 		status.Queue = l.queue
 	}
 	return status, nil
+}
+
+// busy is a replica whose only point changes every second. The point is a format with the seconds.
+type busy struct {
+	lagging
+	point string
+}
+
+func (b busy) points() (points []clusterapi.Point) {
+	_ = json.Unmarshal(fmt.Appendf(nil, `[{"id": 7, `+b.point+`}]`, time.Now().Unix()), &points)
+	return points
+}
+
+func (b busy) ScrollReplica(context.Context, string, clusterapi.ShardID, clusterapi.ScrollRequest) (clusterapi.Page, error) {
+	return clusterapi.Page{Points: b.points()}, nil
+}
+
+func (b busy) RetrieveReplica(context.Context, string, clusterapi.ShardID, []clusterapi.PointID, bool) ([]clusterapi.Point, error) {
+	return b.points(), nil
+}
+
+func TestLaterUpdatesHideNoDifference(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		a, b  string
+		found int
+	}{
+		"a field is missing":      {`"payload": {"n": %d, "a": null}`, `"payload": {"n": %d}`, 1},
+		"a field is stale":        {`"payload": {"a": 2}, "vector": [%d]`, `"payload": {"a": 1}, "vector": [%d]`, 1},
+		"the vector is stale":     {`"payload": {"n": %d}, "vector": [2]`, `"payload": {"n": %d}, "vector": [1]`, 1},
+		"a named vector is stale": {`"payload": {"n": %[1]d}, "vector": {"a": [2], "b": [%[1]d]}`, `"payload": {"n": %[1]d}, "vector": {"a": [1], "b": [%[1]d]}`, 1},
+		"a replica only lags":     {`"payload": {"n": %d1, "a": 1}`, `"payload": {"n": %d0, "a": 1}`, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			found := 0
+			_, err := Shard{Replicas: []Reader{busy{point: c.a}, busy{point: c.b}}}.Compare(t.Context(), func(Difference) error { found++; return nil })
+			require.NoError(t, err, name)
+			assert.Equal(t, c.found, found, name)
+		})
+	}
 }
 
 func TestWritesInFlightAreNoDifference(t *testing.T) {
