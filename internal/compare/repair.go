@@ -62,33 +62,42 @@ func (r Report) Save(ctx context.Context, cluster Cluster, to io.Writer, right i
 }
 
 // Rewrite writes the right replica's version of each differing point to all replicas, as a client would. They keep serving.
+// It returns ErrBehind if that replica has writes that its reads do not show yet.
 //
 // The server has no write that depends on the version of a point. So each point is read again right before it is written, and
-// only a client's write between those two requests can be overwritten.
+// only a client's write during those requests can be overwritten.
 func (s Saved) Rewrite(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	right := s.Replicas[s.Right].client
-	keys, err := right.ShardKeys(ctx, s.Collection)
-	if err != nil {
-		return err
-	}
 	for _, id := range s.ids {
-		only := []clusterapi.PointID{id}
-		found, err := right.RetrieveReplica(ctx, s.Collection, s.Shard, only, true)
-		if err != nil {
-			return err
-		}
-		if len(found) == 0 {
-			err = right.DeletePoints(ctx, s.Collection, keys[s.Shard], only)
-		} else {
-			err = right.Rewrite(ctx, s.Collection, keys[s.Shard], found[0])
-		}
-		if err != nil {
+		if err := s.rewrite(ctx, id); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s Saved) rewrite(ctx context.Context, id clusterapi.PointID) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	right, only := s.Replicas[s.Right].client, []clusterapi.PointID{id}
+	keys, err := right.ShardKeys(ctx, s.Collection)
+	if err != nil {
+		return err
+	}
+	status, err := right.ReplicaStatus(ctx, s.Collection, s.Shard)
+	if err != nil {
+		return err
+	}
+	if status.Queue.Length > 0 || status.Queue.Deferred > 0 {
+		return ErrBehind
+	}
+	found, err := right.RetrieveReplica(ctx, s.Collection, s.Shard, only, true)
+	if err != nil {
+		return err
+	}
+	if len(found) == 0 {
+		return right.DeletePoints(ctx, s.Collection, keys[s.Shard], only)
+	}
+	return right.Rewrite(ctx, s.Collection, keys[s.Shard], found[0])
 }
 
 // Overwrite streams the records of one replica onto another, by their indexes, and waits until all replicas are Active. The

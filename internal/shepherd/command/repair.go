@@ -2,13 +2,16 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -129,20 +132,14 @@ func (r repair) mendAll(ctx context.Context, differing []compare.Saved, wholeRep
 }
 
 func (r repair) mend(ctx context.Context, saved compare.Saved, wholeReplicas bool) error {
-	rewrites := !wholeReplicas && saved.Few()
-	if rewrites {
-		writable, err := r.writable(ctx, saved.Collection)
+	if !wholeReplicas && saved.Few() {
+		done, err := r.rewrite(ctx, saved)
 		if err != nil {
-			return err
-		}
-		rewrites = writable
-	}
-	if rewrites {
-		r.say(fmt.Sprintf("rewriting %d points from %s\n", saved.Differing, r.replicaName(saved.Replicas[saved.Right])))
-		if err := saved.Rewrite(ctx); err != nil {
 			return fmt.Errorf("%w; shepherd repair %s overwrites the replicas instead", err, saved.Report)
 		}
-		return nil
+		if done {
+			return nil
+		}
 	}
 	for _, i := range saved.Wrong {
 		r.say(fmt.Sprintf("overwriting the replica on %s\n", r.replicaName(saved.Replicas[i])))
@@ -153,15 +150,36 @@ func (r repair) mend(ctx context.Context, saved compare.Saved, wholeReplicas boo
 	return nil
 }
 
-// writable reports whether a collection takes the writes of clients. A standby's copy and an unfinished restore do not.
-func (r repair) writable(ctx context.Context, collection string) (bool, error) {
+// rewrite rewrites the differing points, unless that could change or lose other data.
+func (r repair) rewrite(ctx context.Context, saved compare.Saved) (done bool, err error) {
 	peers, err := r.cluster.Peers(ctx)
 	if err != nil {
 		return false, err
 	}
-	definition, err := peers.First().Definition(ctx, collection)
+	definition, err := peers.First().Definition(ctx, saved.Collection)
 	if err != nil {
 		return false, err
 	}
-	return marks.CheckWritable(definition.Config) == nil, nil
+	if !rewritable(definition.Config) {
+		return false, nil
+	}
+	r.say(fmt.Sprintf("rewriting %d points from %s\n", saved.Differing, r.replicaName(saved.Replicas[saved.Right])))
+	err = saved.Rewrite(ctx)
+	if errors.Is(err, compare.ErrBehind) {
+		r.say("that replica has writes that it does not show yet\n")
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// rewritable reports whether a collection takes the writes of clients, and stores a point that it has returned unchanged.
+// The datatype turbo4 would quantize a vector a second time.
+func rewritable(config clusterapi.Object) bool {
+	vectors := collectionconfig.DenseVectors(config)
+	for name := range vectors {
+		if vectors.Child(name)["datatype"] == "turbo4" {
+			return false
+		}
+	}
+	return marks.CheckWritable(config) == nil
 }

@@ -82,6 +82,12 @@ func TestWhatTheRepairOfACollectionChanges(t *testing.T) {
 		}
 	}
 	followed := func(c *clusterstub.Cluster) { c.Collections["c"].Metadata()[marks.Follow] = "{}" }
+	lossy := func(c *clusterstub.Cluster) {
+		c.Collections["c"].Config["params"] = map[string]any{"vectors": map[string]any{"size": 4, "distance": "Dot", "datatype": "turbo4"}}
+	}
+	queued := func(c *clusterstub.Cluster) {
+		c.On("GET /collections/c $", func() { c.Collections["c"].Shards[1].Replicas[1].Queued = 1 })
+	}
 	elsewhere := func(c *clusterstub.Cluster) { delete(c.Collections["c"].Shards[1].Replicas, 1) }
 	unreadable := func(c *clusterstub.Cluster) { c.Fail("shards/1/points/scroll", 0) }
 	// In both shards, the replica of peer 3 lacks a point.
@@ -94,6 +100,8 @@ func TestWhatTheRepairOfACollectionChanges(t *testing.T) {
 		"points are left over":    {nothing, repair + "3", "3 equal replicas", []string{deletion, deletion}},
 		"many differ in a shard":  {many, repair + "1", "overwriting the replica on http://3", []string{stream, upsert}},
 		"a standby's copy":        {followed, repair + "1", "overwriting the replica on http://3", []string{stream, stream}},
+		"a lossy datatype":        {lossy, repair + "1", "overwriting the replica on http://3", []string{stream, stream}},
+		"writes are queued":       {queued, repair + "1", "does not show yet", []string{upsert, stream}},
 		"a shard has no source":   {elsewhere, repair + "1", "add one to --from", nil},
 		"it has the second one":   {elsewhere, repair + "1,2", "rewriting 1 points from http://2", []string{upsert, upsert}},
 		"a shard cannot be saved": {unreadable, repair + "1", "nothing was changed", nil},

@@ -36,6 +36,8 @@ type lane int
 const (
 	// copies are transfers of whole replicas. They have no budget: a drop or a repair waits for them.
 	copies lane = iota
+	// temporaries are those of them that a stopping pod waits for. They are small, and must not wait for a large shard.
+	temporaries
 	// recoveries are the other transfers, and the differences that may be over.
 	recoveries
 	walk
@@ -142,7 +144,7 @@ func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State 
 }
 
 // Urgent reports whether a drop or a repair waits for a job that runs.
-func (c *Comparer) Urgent() bool { return c.runs[copies] != nil }
+func (c *Comparer) Urgent() bool { return c.runs[copies] != nil || c.runs[temporaries] != nil }
 
 // Wait returns when all jobs have ended.
 func (c *Comparer) Wait() { c.running.Wait() }
@@ -163,7 +165,7 @@ func (c *Comparer) next(l lane, s State, o Observation) (job, bool) {
 	}
 	var jobs []job
 	for _, t := range s.Transfers {
-		if t.Stage == plan.Comparing && (t.Method != "") == (l == copies) {
+		if t.Stage == plan.Comparing && s.laneOf(t) == l {
 			jobs = append(jobs, t.job(p))
 		}
 	}
@@ -177,6 +179,17 @@ func (c *Comparer) next(l lane, s State, o Observation) (job, bool) {
 		return job{}, false
 	}
 	return slices.MinFunc(jobs, func(a, b job) int { return c.notBefore[a.key()].Compare(c.notBefore[b.key()]) }), true
+}
+
+func (s State) laneOf(t Transfer) lane {
+	switch {
+	case t.Method == "":
+		return recoveries
+	case t.Why == plan.WhyRestart || s.isTemporary(t.Shard, t.From, t.To):
+		return temporaries
+	default:
+		return copies
+	}
 }
 
 func (c *Comparer) nextOfWalk(s State, o Observation) (job, bool) {

@@ -83,6 +83,12 @@ func cannotCompare(err error) bool {
 	return clusterapi.IsUnknownRoute(err) || errors.Is(err, features.ErrFailed)
 }
 
+// goesUnchecked reports whether a transfer ends without its comparison. The routes for single replicas are undocumented. A server
+// without them must still be drained, by the safe method: a second stream brings what the first one has missed.
+func (t Transfer) goesUnchecked(err error) bool {
+	return cannotCompare(err) && (t.Method == "" || t.Method == clusterapi.StreamRecords)
+}
+
 // conclude records the result of a job that is not obsolete.
 func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) State {
 	s = s.clone()
@@ -95,9 +101,7 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	}
 	t := &s.Transfers[i]
 	repairs := s.mayRepair(*t, repair) && t.repairable()
-	// The routes for single replicas are undocumented. A server without them must still be drained, by the safe method:
-	// a second stream brings what the first one has missed.
-	unchecked := cannotCompare(r.err) && (t.Method == "" || t.Method == clusterapi.StreamRecords)
+	unchecked := t.goesUnchecked(r.err)
 	if unchecked {
 		r = result{}
 	}

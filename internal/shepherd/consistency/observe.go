@@ -15,9 +15,10 @@ const requestedFor = time.Minute
 // Begin records a transfer before it is requested, so that the next tend finishes it.
 func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	source, _ := p.Member(m.From)
+	receiver, _ := p.Member(m.To)
 	t := Transfer{
 		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
-		Since:    p.At, Method: m.Method, SourceStarted: source.Started, Repaired: m.Overwrites,
+		Since:    p.At, Method: m.Method, SourceStarted: source.Started, ReceiverStarted: receiver.Started, NoOverwrite: m.Overwrites,
 	}
 	if m.Kind == plan.MoveShard {
 		t.Why = m.Why
@@ -101,7 +102,7 @@ func outdated(r topology.Replica) bool {
 
 func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepair bool) Transfer {
 	before := t.Stage
-	t = t.observeSource(p, shard)
+	t = t.observeSource(p, shard).observeReceiver(p, shard)
 	receiver, _ := shard.On(t.To)
 	seen, transferred := transferTo(shard, t.To)
 	// The server recovers the receiver of a failed transfer by itself, from any replica and by any method.
@@ -141,12 +142,25 @@ func (t Transfer) observeSource(p topology.ClusterState, shard topology.Shard) T
 	return t
 }
 
+func (t Transfer) observeReceiver(p topology.ClusterState, shard topology.Shard) Transfer {
+	member, _ := p.Member(t.To)
+	_, transferred := transferTo(shard, t.To)
+	switch {
+	case member.Started.IsZero():
+	case transferred || t.ReceiverStarted.IsZero():
+		t.ReceiverStarted = member.Started
+	case !member.Started.Equal(t.ReceiverStarted):
+		t.NoOverwrite = true
+	}
+	return t
+}
+
 // onlyFromSource reports whether the replica has nothing but what its source gave it, and what clients have written to both.
 // Wherever the two differ then, the source is right.
 func (t Transfer) onlyFromSource() bool { return t.From != 0 && t.Method != "" && !t.NoRepair }
 
 // repairable reports whether streaming the source onto the replica loses nothing, and has not been tried.
-func (t Transfer) repairable() bool { return t.onlyFromSource() && !t.Repaired }
+func (t Transfer) repairable() bool { return t.onlyFromSource() && !t.NoOverwrite }
 
 // mayRepair applies Settings.Repair. A temporary replica is exempt, because tend would otherwise drop it.
 func (s State) mayRepair(t Transfer, repair bool) bool {

@@ -18,7 +18,7 @@ import (
 var words = plan.ShardName{Collection: "words"}
 
 // picture has a shard on the peers 1 and 2, from a text such as "Active Recovery snapshot": their states, and the method of a
-// transfer from the first to the second, or "restarted" for another process of the first.
+// transfer from the first to the second, or "restarted" and "receiver-restarted" for another process of either.
 func picture(text string) topology.ClusterState {
 	fields := append(strings.Fields(text), "")
 	var p topology.ClusterState
@@ -31,6 +31,8 @@ func picture(text string) topology.ClusterState {
 	case "":
 	case "restarted":
 		p.Members[0].Started = time.Unix(2, 0)
+	case "receiver-restarted":
+		p.Members[1].Started = time.Unix(2, 0)
 	default:
 		shard.Transfers = []clusterapi.Transfer{{From: 1, To: 2, Method: fields[2]}}
 	}
@@ -57,6 +59,7 @@ func TestWhatIsRepaired(t *testing.T) {
 		"no transfer was seen":          {seen: []string{"Active Dead"}, result: differs},
 		"the receiver died again":       {seen: []string{snapshot, "Active Dead"}, result: differs},
 		"the source has missed a write": {seen: []string{snapshot, "Dead Active"}, result: differs},
+		"the receiver has restarted":    {seen: []string{snapshot, "Active Active receiver-restarted"}, result: differs},
 		"the source has restarted":      {seen: []string{snapshot, "Active Active restarted"}, result: differs},
 	} {
 		var s State
@@ -117,7 +120,7 @@ func TestAStreamThatCannotBeComparedIsRepeatedOnce(t *testing.T) {
 func TestStoredState(t *testing.T) {
 	t.Parallel()
 	const stored = `{"transfers":[{"shard":{"collection":"words","id":0},"from":1,"to":2,"why":"drain","stage":"comparing","since":"2026-12-27T10:00:00Z",` +
-		`"method":"snapshot","sourceStarted":"2026-12-26T10:00:00Z","noRepair":true,"repaired":true,"error":"EOF"}],"differences":[{"shard":{"collection":"words","id":3},"points":20}]}`
+		`"method":"snapshot","sourceStarted":"2026-12-26T10:00:00Z","noRepair":true,"receiverStarted":"2026-12-26T11:00:00Z","noOverwrite":true,"error":"EOF"}],"differences":[{"shard":{"collection":"words","id":3},"points":20}]}`
 	assert.Equal(t, "comparisons.v1", Key)
 	assert.JSONEq(t, stored, Parse(stored).String())
 	assert.Equal(t, plan.Comparing, Parse(stored).Transfers[0].Stage)

@@ -38,8 +38,11 @@ type Transfer struct {
 	SourceStarted time.Time `json:"sourceStarted,omitzero"`
 	// NoRepair is true if the source can no longer be trusted to have every write that the replica has.
 	NoRepair bool `json:"noRepair,omitempty"`
-	// Repaired is true if the transfer is a repair. A replica gets one.
-	Repaired bool `json:"repaired,omitempty"`
+	// ReceiverStarted identifies the process that has received the replica.
+	ReceiverStarted time.Time `json:"receiverStarted,omitzero"`
+	// NoOverwrite is true if the replica was repaired once, or if its process has restarted since the transfer. One that is
+	// cut off acknowledges writes alone, and after its restart nothing shows that.
+	NoOverwrite bool `json:"noOverwrite,omitempty"`
 	// Error is why the last comparison has failed.
 	Error string `json:"error,omitempty"`
 }

@@ -29,9 +29,11 @@ const dropTime = 10 * time.Second
 
 // giveUpAt returns when tend drops the temporary replicas of a stop that have not compared equal.
 func giveUpAt(held protocol.HeldStop) time.Time {
-	latest := cmp.Or(held.Latest, held.Until) // a sidecar of an earlier release waits no longer
-	return latest.Add(-max(dropTime, latest.Sub(held.Until)/2))
+	return held.Until.Add(-max(dropTime, held.Until.Sub(beginBy(held))/2))
 }
+
+// beginBy returns the time after which no more temporary replicas begin. A sidecar of an earlier release names only Until.
+func beginBy(held protocol.HeldStop) time.Time { return cmp.Or(held.BeginBy, held.Until) }
 
 // requestForCopies returns the request of a peer's pod for temporary replicas, unless it has none or tend has answered it.
 func (f Snapshot) requestForCopies(m topology.Member) (held protocol.HeldStop, open bool) {
@@ -62,6 +64,8 @@ type waitingStop struct {
 	refusal string
 	// disputed is true while the peers disagree on one of its shards. The plan leaves such a shard out, and an answer is final.
 	disputed bool
+	// late is true when the time for new temporary replicas is over.
+	late bool
 }
 
 func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (stops []waitingStop) {
@@ -72,8 +76,8 @@ func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (s
 		if !open {
 			continue
 		}
-		left := min(held.Until.Sub(p.At), giveUpAt(held).Sub(p.At))
-		stop, bytes, unknown := waitingStop{peer: id, pod: pod}, int64(0), false
+		left := min(beginBy(held).Sub(p.At), giveUpAt(held).Sub(p.At))
+		stop, bytes, unknown := waitingStop{peer: id, pod: pod, late: left < 0}, int64(0), false
 		for _, r := range p.Replicas(id) {
 			shard, _ := p.Shard(r.Collection, r.Shard)
 			stop.disputed = stop.disputed || !shard.Agreed
@@ -107,14 +111,22 @@ func restarting(stops []waitingStop) map[clusterapi.PeerID]bool {
 	return peers
 }
 
-// answerStops lets the pods stop for which nothing is left to copy or to compare. A pod that holds a temporary replica waits for its end:
-// once that replica has missed a write, nothing can check the original.
+// waitsFor reports whether a stop waits for a temporary replica. The pod of the original waits until it is compared. The pod
+// that holds it waits for its end: once it has missed a write, nothing can check the original. That wait is bounded, because
+// two stopping pods may each hold one for the other.
+func (stop waitingStop) waitsFor(f Snapshot, t plan.Temporary) bool {
+	if t.To == stop.peer {
+		return !stop.late && !f.Comparisons.Differing()[t.Shard]
+	}
+	transferred := slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.Shard == t.Shard })
+	return t.From == stop.peer && transferred
+}
+
+// answerStops lets the pods stop for which nothing is left to copy or to compare.
 func answerStops(f Snapshot, stops []waitingStop, moves []plan.Move) (tasks []Task) {
 	for _, stop := range stops {
 		planned := slices.ContainsFunc(moves, func(m plan.Move) bool { return m.Why == plan.WhyRestart && m.From == stop.peer })
-		pending := slices.ContainsFunc(f.Comparisons.Temporaries, func(t plan.Temporary) bool {
-			return t.To == stop.peer && !f.Comparisons.Differing()[t.Shard] || t.From == stop.peer && slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.Shard == t.Shard })
-		})
+		pending := slices.ContainsFunc(f.Comparisons.Temporaries, func(t plan.Temporary) bool { return stop.waitsFor(f, t) })
 		// The source of a move is about to be dropped, so it is no second replica.
 		receives := slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.To == stop.peer && r.Why != "" })
 		if planned || pending || stop.refusal == "" && (receives || stop.disputed) {

@@ -52,26 +52,33 @@ func TestTheBoundsOfTemporaryReplicas(t *testing.T) {
 func TestWhenAStopIsOverdue(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		reason        string
-		until, latest time.Duration
-		overdue       bool
+		reason         string
+		beginBy, until time.Duration
+		overdue        bool
 	}{
 		"copies may begin":                       {protocol.HeldForCopies, time.Minute, time.Hour, false},
 		"copies may end":                         {protocol.HeldForCopies, -time.Minute, time.Hour, false},
 		"half of the further time is over":       {protocol.HeldForCopies, -2 * time.Minute, time.Minute, true},
 		"there is no further time":               {protocol.HeldForCopies, time.Second, time.Second, true},
-		"a sidecar of an earlier release waits":  {protocol.HeldForCopies, time.Minute, 0, false},
-		"a sidecar of an earlier release is due": {protocol.HeldForCopies, time.Second, 0, true},
-		"the stop waits for something else":      {"shards", time.Hour, 0, true},
+		"a sidecar of an earlier release waits":  {protocol.HeldForCopies, 0, time.Minute, false},
+		"a sidecar of an earlier release is due": {protocol.HeldForCopies, 0, time.Second, true},
+		"the stop waits for something else":      {"shards", 0, time.Hour, true},
 	} {
 		s := wellScene(3)
 		s.f.Pods[0].Deleting = true
 		s.f.Claims[0].HeldStop = protocol.HeldStop{Pod: s.f.Pods[0].UID, Reason: c.reason, Until: now.Add(c.until)}
-		if c.latest != 0 {
-			s.f.Claims[0].HeldStop.Latest = now.Add(c.latest)
+		if c.beginBy != 0 {
+			s.f.Claims[0].HeldStop.BeginBy = now.Add(c.beginBy)
 		}
 		assert.Equal(t, map[clusterapi.PeerID]bool{101: c.overdue}, s.f.OverduePeers(s.State()), name)
 	}
+}
+
+func TestTheHolderOfATemporaryReplicaWaitsOnlyForAWhile(t *testing.T) {
+	t.Parallel()
+	held := plan.Temporary{Shard: plan.ShardName{Collection: "c"}, From: 102, To: 101}
+	assert.True(t, waitingStop{peer: 101}.waitsFor(Snapshot{}, held))
+	assert.False(t, waitingStop{peer: 101, late: true}.waitsFor(Snapshot{}, held))
 }
 
 func TestAStopIsNotAnsweredWhileItsShardsAreUnsettled(t *testing.T) {

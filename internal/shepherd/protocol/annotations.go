@@ -91,8 +91,8 @@ type HeldStop struct {
 	// At is when this was written, Until when the wait for this reason ends at the latest.
 	At    time.Time `json:"at"`
 	Until time.Time `json:"until"`
-	// Latest is only set for HeldForCopies. A stop waits until then for the temporary replicas that have begun before Until.
-	Latest time.Time `json:"latest,omitzero"`
+	// BeginBy is only set for HeldForCopies. After that time, the stop waits only for the temporary replicas that have begun.
+	BeginBy time.Time `json:"beginBy,omitzero"`
 }
 
 // String returns the value of AnnotationHeldStop.

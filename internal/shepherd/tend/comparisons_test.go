@@ -92,10 +92,9 @@ func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
 	b.scale(1)
 	b.run(b.options)
 
-	repairing := func() bool { return strings.Contains(b.logged(), "why=repair") || b.points(1) < 0 }
 	b.await("the move", func() bool { return strings.Contains(b.logged(), "started: move") })
 	updates := 0
-	for ; updates < mostUpdates && !repairing(); updates++ {
+	for ; updates < mostUpdates && b.points(1) >= 0; updates++ {
 		// The stream begins with the lowest ids, so the receiver lacks the first ids of each update.
 		var ids []int
 		for id := points - 1 - updates%(points/perUpdate); id >= 0; id -= points / perUpdate {
@@ -103,7 +102,7 @@ func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
 		}
 		body, err := json.Marshal(clusterapi.Object{"points": ids, "payload": clusterapi.Object{fmt.Sprint("u", updates): true}})
 		require.NoError(t, err)
-		resttest.OK(t, "", http.MethodPost, b.clients[1].URL()+"/collections/busy/points/payload?wait=true", string(body))
+		resttest.OK(t, "", http.MethodPost, b.clients[0].URL()+"/collections/busy/points/payload?wait=true", string(body))
 	}
 	b.await("the drop of the source", func() bool { return b.points(1) < 0 })
 

@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -187,14 +188,14 @@ func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVer
 		return
 	}
 	longest := c.lastMoment()
-	if v.Reason == ForShards || v.Reason == ForVoters || v.Reason == ForTrial {
+	if slices.Contains([]Reason{ForShards, ForVoters, ForTrial, ForCopies}, v.Reason) {
 		longest = c.waiver()
 	}
-	var latest time.Time
+	var beginBy time.Time
 	if v.Reason == ForCopies {
-		longest, latest = c.copyDeadline(), s.began.Add(c.waiver())
+		beginBy = s.began.Add(c.copyDeadline())
 	}
-	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest), Latest: latest}
+	s.reported = protocol.HeldStop{Pod: c.OwnPod.UID, Reason: string(v.Reason), Why: v.Why, At: time.Now(), Until: s.began.Add(longest), BeginBy: beginBy}
 	if !w.tell(ctx, protocol.AnnotationHeldStop, s.reported.String()) && v.Reason == ForCopies {
 		s.reported = protocol.HeldStop{} // it is a request, so it is repeated at once
 	}

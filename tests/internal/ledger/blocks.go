@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -170,6 +171,9 @@ func (c Config) blockVectors(block, seq uint64) []*qdrant.PointVectors {
 	return points
 }
 
+// restClient keeps no connection open, which would delay the stop of a server without shepherd.
+var restClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
 // sendREST sends an update of points to any of the REST targets.
 func (l *Ledger) sendREST(ctx context.Context, method, route string, request clusterapi.Object) error {
 	body, err := json.Marshal(request)
@@ -178,7 +182,7 @@ func (l *Ledger) sendREST(ctx context.Context, method, route string, request clu
 	}
 	target := l.config.BlockTargets[rand.IntN(len(l.config.BlockTargets))]
 	url := fmt.Sprintf("%s/collections/%s/points/%s?wait=true", target, l.config.Collection, route)
-	answer, err := resttest.SendJSON(ctx, *l.apiKey.Load(), method, url, string(body))
+	answer, err := resttest.Send(ctx, restClient, *l.apiKey.Load(), method, url, bytes.NewReader(body), "Content-Type", "application/json")
 	if err != nil {
 		return err
 	}
