@@ -10,7 +10,7 @@ import (
 
 // registry is the content of marks.TokenCollection: the ids of the tokens that are not revoked.
 type registry struct {
-	// grants has what is recorded for each id.
+	// grants has what is recorded for each id. No token is signed with more than the record of its id has.
 	grants map[string]grant
 	// readOnly is true on a standby.
 	readOnly bool
@@ -71,32 +71,66 @@ type tokenPlan struct {
 	id string
 	// revoke has the ids to delete.
 	revoke []string
-	// record is true if the registry lacks the id, or has other rights for it.
+	// record is true if the registry lacks the id, or has other rights or another lifetime for it.
 	record bool
 	// sign is true if the Secret gets a new token, and clear if it is emptied.
 	sign, clear bool
 }
 
 func planToken(f tokenFacts) tokenPlan {
+	if f.registry.readOnly {
+		return planOnStandby(f)
+	}
 	issued := f.held.grant
 	if f.registry.adopt {
 		issued = f.registry.issued(f.name)
 	}
-	needsNewID := issued.ID == "" || issued.revoked(f.want) || f.registry.superseded(issued.ID, f.name)
-	if needsNewID && f.registry.readOnly {
-		// Only the primary issues ids, and shepherd standby status reports the mismatch. A token that the primary has
-		// revoked is removed, so that a promotion does not record its id again.
-		return tokenPlan{clear: issued.ID == "" && f.held.present}
-	}
-
 	plan := tokenPlan{id: issued.ID}
-	if needsNewID {
+	if f.needsNewID(issued) {
 		plan.id = f.freshID
 	}
 	plan.revoke = f.registry.revocable(func(g grant) bool { return g.Name == f.name && g.ID != plan.id })
 	recorded := f.registry.grants[plan.id]
-	isRecorded := recorded.Name == f.name && recorded.matches(f.want)
-	plan.record = !isRecorded && !f.registry.readOnly
-	plan.sign = plan.id != f.held.grant.ID || !f.held.currentKey || f.held.grant.due(f.want, f.now)
+	isRecorded := recorded.Name == f.name && recorded.recordedLife != nil && recorded.matches(f.want)
+	plan.record = !isRecorded
+	plan.sign = f.needsSigning(plan.id)
 	return plan
+}
+
+// planOnStandby only fills the Secret. The primary issues the ids, and shepherd standby status reports a mismatch.
+func planOnStandby(f tokenFacts) tokenPlan {
+	issued := f.registry.issued(f.name)
+	if issued.ID == "" {
+		// A token that the primary has revoked is removed, so that a promotion does not record its id again.
+		return tokenPlan{clear: f.held.present}
+	}
+	if issued.Revision != f.want.Revision || len(f.signed().Collections) == 0 {
+		return tokenPlan{}
+	}
+	return tokenPlan{id: issued.ID, sign: f.needsSigning(issued.ID)}
+}
+
+// needsNewID reports whether any token with the id may allow more than is declared now. The record can have more than
+// the token in the Secret, because the other region signs by it, and because a Secret can be put back.
+func (f tokenFacts) needsNewID(issued grant) bool {
+	if issued.ID == "" || issued.Revision != f.want.Revision || f.registry.superseded(issued.ID, f.name) {
+		return true
+	}
+	recorded := f.registry.grants[issued.ID]
+	recordExceeds := recorded.Name == f.name && recorded.exceeds(f.want)
+	heldExceeds := f.held.grant.ID == issued.ID && f.held.grant.exceeds(f.want)
+	return recordExceeds || heldExceeds
+}
+
+func (f tokenFacts) needsSigning(id string) bool {
+	return id != f.held.grant.ID || !f.held.currentKey || f.held.grant.due(f.signed(), f.now)
+}
+
+// signed returns what the token in the Secret is to allow. A standby signs no more than the primary has recorded,
+// because the token works at the primary too, which revokes an id only for the rights that it knows of.
+func (f tokenFacts) signed() declaration.Token {
+	if f.registry.readOnly {
+		return f.registry.issued(f.name).limit(f.want)
+	}
+	return f.want
 }

@@ -19,7 +19,7 @@ func TestWhatHappensToAToken(t *testing.T) {
 	t.Parallel()
 	issuedAt := time.Now()
 	recorded := func(id, name string, want declaration.Token) grant {
-		g := grant{Name: name, Access: accessOf(want), Revision: want.Revision}
+		g := grant{Name: name, Access: accessOf(want), Revision: want.Revision, recordedLife: new(lifeOf(want))}
 		g.ID = id
 		return g
 	}
@@ -28,20 +28,29 @@ func TestWhatHappensToAToken(t *testing.T) {
 		delete(f.registry.grants, "old")
 		f.registry.grants["other"] = recorded("other", "app", reading(1))
 	}
+	changeRecord := func(f *tokenFacts, change func(*grant)) {
+		g := f.registry.grants["old"]
+		change(&g)
+		f.registry.grants["old"] = g
+	}
+	undated := func(f *tokenFacts) { changeRecord(f, func(g *grant) { g.recordedLife = nil }) }
+	endless := func(f *tokenFacts) { changeRecord(f, func(g *grant) { g.recordedLife = new(time.Duration(0)) }) }
 	renewed := tokenPlan{id: "old", sign: true}
 	replaced := tokenPlan{id: "new", revoke: []string{"old"}, record: true, sign: true}
 	for name, c := range map[string]struct {
 		change func(*tokenFacts)
 		want   tokenPlan
 	}{
-		"nothing":          {func(*tokenFacts) {}, tokenPlan{id: "old"}},
-		"half its life":    {func(f *tokenFacts) { f.now = f.now.Add(15 * 24 * time.Hour) }, renewed},
-		"another lifetime": {func(f *tokenFacts) { f.want.Lifetime = "never" }, renewed},
-		"another key":      {func(f *tokenFacts) { f.held.currentKey = false }, renewed},
-		"more rights":      {func(f *tokenFacts) { f.want.Collections["own"] = "write" }, tokenPlan{id: "old", record: true, sign: true}},
-		"fewer rights":     {func(f *tokenFacts) { f.want.Collections = map[string]string{"another": "read"} }, replaced},
-		"another revision": {func(f *tokenFacts) { f.want.Revision = 2 }, replaced},
-		"an empty Secret":  {func(f *tokenFacts) { f.held, f.want.Revision = held{}, 0 }, replaced},
+		"nothing":            {func(*tokenFacts) {}, tokenPlan{id: "old"}},
+		"half its life":      {func(f *tokenFacts) { f.now = f.now.Add(15 * 24 * time.Hour) }, renewed},
+		"a longer lifetime":  {func(f *tokenFacts) { f.want.Lifetime = "never" }, tokenPlan{id: "old", record: true, sign: true}},
+		"a shorter lifetime": {func(f *tokenFacts) { f.want.Lifetime = "29d" }, replaced},
+		"the same in hours":  {func(f *tokenFacts) { f.want.Lifetime = "720h" }, tokenPlan{id: "old"}},
+		"another key":        {func(f *tokenFacts) { f.held.currentKey = false }, renewed},
+		"more rights":        {func(f *tokenFacts) { f.want.Collections["own"] = "write" }, tokenPlan{id: "old", record: true, sign: true}},
+		"fewer rights":       {func(f *tokenFacts) { f.want.Collections = map[string]string{"another": "read"} }, replaced},
+		"another revision":   {func(f *tokenFacts) { f.want.Revision = 2 }, replaced},
+		"an empty Secret":    {func(f *tokenFacts) { f.held, f.want.Revision = held{}, 0 }, replaced},
 		"the first token": {
 			func(f *tokenFacts) { f.held, f.want.Revision = held{}, 0; clear(f.registry.grants) }, tokenPlan{id: "new", record: true, sign: true},
 		},
@@ -56,9 +65,24 @@ func TestWhatHappensToAToken(t *testing.T) {
 		"a foreign point":   {func(f *tokenFacts) { f.registry.grants[""] = recorded("", "app", reading(1)) }, tokenPlan{id: "old"}},
 		"after a promotion": {func(f *tokenFacts) { reissued(f); f.registry.adopt = true }, tokenPlan{id: "other", sign: true}},
 
+		"the record of an earlier release": {undated, tokenPlan{id: "old", record: true}},
+		"that, and a shorter lifetime":     {func(f *tokenFacts) { undated(f); f.want.Lifetime = "1d" }, replaced},
+		"that, after a promotion": {
+			func(f *tokenFacts) { undated(f); f.registry.adopt, f.held = true, held{} }, tokenPlan{id: "old", record: true, sign: true},
+		},
+		"a longer lifetime in the record": {endless, replaced},
+		"that, in the other region":       {func(f *tokenFacts) { endless(f); f.registry.adopt, f.held = true, held{} }, replaced},
+		"more rights in the record": {
+			func(f *tokenFacts) { changeRecord(f, func(g *grant) { g.Access = []access{{"own", "rw"}} }) }, replaced,
+		},
+
+		"a standby renews a shorter token": {func(f *tokenFacts) { onStandby(f); f.want.Lifetime = "1d" }, renewed},
+		"a standby has no right in common": {
+			func(f *tokenFacts) { onStandby(f); f.want.Collections = map[string]string{"another": "read"} }, tokenPlan{},
+		},
 		"a standby takes the primary's id": {func(f *tokenFacts) { reissued(f); onStandby(f) }, tokenPlan{id: "other", sign: true}},
 		"a standby issues nothing":         {func(f *tokenFacts) { onStandby(f); f.want.Revision = 2 }, tokenPlan{}},
-		"a standby records nothing":        {func(f *tokenFacts) { onStandby(f); f.want.Collections["own"] = "write" }, renewed},
+		"a standby records nothing":        {func(f *tokenFacts) { onStandby(f); f.want.Collections["own"] = "write" }, tokenPlan{id: "old"}},
 		"a standby drops a revoked token":  {func(f *tokenFacts) { onStandby(f); clear(f.registry.grants) }, tokenPlan{clear: true}},
 		"a standby has nothing to drop":    {func(f *tokenFacts) { onStandby(f); clear(f.registry.grants); f.held = held{} }, tokenPlan{}},
 		"a standby revokes nothing": {
@@ -71,6 +95,34 @@ func TestWhatHappensToAToken(t *testing.T) {
 		facts.registry.grants = map[string]grant{"old": recorded("old", "app", reading(1)), "x": recorded("x", "bystander", reading(1))}
 		c.change(&facts)
 		assert.Equal(t, c.want, planToken(facts), name)
+	}
+}
+
+func TestAStandbySignsNoMoreThanBothRegionsAllow(t *testing.T) {
+	t.Parallel()
+	type rights = map[string]string
+	for name, c := range map[string]struct {
+		recorded, declared, want declaration.Token
+	}{
+		"lowered on the primary": {
+			declaration.Token{Collections: rights{"a": "read"}, Lifetime: "1h"},
+			declaration.Token{Collections: rights{"a": "write", "b": "read"}, Lifetime: "never"},
+			declaration.Token{Collections: rights{"a": "read"}, Lifetime: "1h"},
+		},
+		"lowered on the standby": {
+			declaration.Token{Collections: rights{"a": "manage", "b": "read"}, Lifetime: "never"},
+			declaration.Token{Collections: rights{"a": "write"}, Lifetime: "1h"},
+			declaration.Token{Collections: rights{"a": "write"}, Lifetime: "1h"},
+		},
+		"in both": {
+			declaration.Token{Collections: rights{"a": "read", "b": "manage"}},
+			declaration.Token{Collections: rights{"a": "write", "b": "read"}, Lifetime: "31d"},
+			declaration.Token{Collections: rights{"a": "read", "b": "read"}, Lifetime: "30d"},
+		},
+	} {
+		recorded := grant{Name: "app", Access: accessOf(c.recorded), recordedLife: new(lifeOf(c.recorded))}
+		facts := tokenFacts{name: "app", want: c.declared, registry: registry{readOnly: true, grants: map[string]grant{"id": recorded}}}
+		assert.Equal(t, c.want, facts.signed(), name)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
+	"github.com/prometheus/common/model"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
@@ -30,12 +31,14 @@ type grant struct {
 	Access      []access          `json:"access"`
 	ValueExists clusterapi.Object `json:"value_exists,omitempty"`
 	Revision    int               `json:"revision,omitempty"`
+	// recordedLife is the lifetime in the registry, with 0 for never. It is nil in a token, and in a record of an
+	// earlier release.
+	recordedLife *time.Duration
 }
 
 // Sign returns a token. With an id, it is valid only while marks.TokenCollection has that id.
 func Sign(name string, want declaration.Token, id, key string, now time.Time) (string, error) {
-	life, err := want.Life()
-	if err != nil {
+	if _, err := want.Life(); err != nil {
 		return "", err
 	}
 	if key == "" {
@@ -48,7 +51,7 @@ func Sign(name string, want declaration.Token, id, key string, now time.Time) (s
 	}
 	g.ID = id
 	g.IssuedAt = jwt.NewNumericDate(now)
-	if life > 0 {
+	if life := lifeOf(want); life > 0 {
 		g.ExpiresAt = jwt.NewNumericDate(now.Add(life))
 	}
 	if id != "" {
@@ -69,6 +72,15 @@ func accessOf(want declaration.Token) []access {
 	}
 	return list
 }
+
+// lifeOf returns the declared lifetime in the precision of a JWT, or 0 for never.
+func lifeOf(want declaration.Token) time.Duration {
+	life, _ := want.Life() // Sign reports the error
+	return life.Truncate(time.Second)
+}
+
+// longer compares two lifetimes, of which 0 is the longest.
+func longer(a, b time.Duration) bool { return b != 0 && (a == 0 || a > b) }
 
 // held is the token in a Secret.
 type held struct {
@@ -93,29 +105,56 @@ func verify(token, name string, keys []string) held {
 	return held{present: token != ""}
 }
 
-// matches reports whether the grant has exactly the declared revision and rights.
-func (g grant) matches(want declaration.Token) bool {
-	return g.Revision == want.Revision && slices.Equal(g.Access, accessOf(want))
+// life returns the lifetime of a token or of a record, with 0 for never.
+func (g grant) life() (life time.Duration, known bool) {
+	switch {
+	case g.recordedLife != nil:
+		return *g.recordedLife, true
+	case g.IssuedAt == nil:
+		return 0, false
+	case g.ExpiresAt == nil:
+		return 0, true
+	}
+	return g.ExpiresAt.Sub(g.IssuedAt.Time), true
 }
 
-// revoked reports whether the declaration has another revision, or has withdrawn a right that copies of the token would
-// keep.
-func (g grant) revoked(want declaration.Token) bool {
+// matches reports whether the grant has exactly the declared revision and rights, and no other lifetime.
+func (g grant) matches(want declaration.Token) bool {
+	life, known := g.life()
+	sameLife := !known || life == lifeOf(want)
+	return sameLife && g.Revision == want.Revision && slices.Equal(g.Access, accessOf(want))
+}
+
+// exceeds reports whether the declaration has withdrawn a right or a part of the lifetime, which copies of the token
+// would keep.
+func (g grant) exceeds(want declaration.Token) bool {
 	withdrawn := slices.ContainsFunc(g.Access, func(a access) bool {
 		return slices.Index(modes, a.Mode) > slices.Index(declaration.Rights, want.Collections[a.Collection])
 	})
-	return withdrawn || g.Revision != want.Revision
+	life, known := g.life()
+	return withdrawn || known && longer(life, lifeOf(want))
+}
+
+// limit returns a declaration without the rights and the lifetime that the grant lacks.
+func (g grant) limit(want declaration.Token) declaration.Token {
+	rights := map[string]string{}
+	for _, a := range g.Access {
+		least := min(slices.Index(modes, a.Mode), slices.Index(declaration.Rights, want.Collections[a.Collection]))
+		if least >= 0 {
+			rights[a.Collection] = declaration.Rights[least]
+		}
+	}
+	if life, known := g.life(); known && longer(lifeOf(want), life) {
+		want.Lifetime = model.Duration(life).String()
+	}
+	want.Collections = rights
+	return want
 }
 
 // due reports whether half the token's life is over, or its declaration has changed.
 func (g grant) due(want declaration.Token, now time.Time) bool {
-	var life time.Duration
-	if g.ExpiresAt != nil {
-		life = g.ExpiresAt.Sub(g.IssuedAt.Time)
-	}
-	wantedLife, _ := want.Life() // Sign reports the error
-	otherLife := life != wantedLife.Truncate(time.Second)
+	life, _ := g.life()
 	halfOver := life > 0 && now.Sub(g.IssuedAt.Time) >= life/2
 	otherRights := !slices.Equal(g.Access, accessOf(want))
-	return otherLife || halfOver || otherRights
+	return life != lifeOf(want) || halfOver || otherRights
 }

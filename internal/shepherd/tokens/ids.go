@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
@@ -13,7 +14,8 @@ import (
 )
 
 // formatKey in the metadata of marks.TokenCollection has the version of its format: a point for each token that is not
-// revoked, whose id is in the payload too, beside the token's name, revision and access.
+// revoked, whose id is in the payload too, beside the token's name, revision, access and lifetime. The lifetime is in
+// seconds, with 0 for never, and earlier releases have not recorded it.
 const (
 	formatKey     = "shepherd-tokens"
 	formatVersion = "v1"
@@ -89,6 +91,10 @@ func readGrants(ctx context.Context, peer *clusterapi.Client) (map[string]grant,
 			_ = json.Unmarshal(point.Payload["name"], &g.Name)
 			_ = json.Unmarshal(point.Payload["revision"], &g.Revision)
 			_ = json.Unmarshal(point.Payload["access"], &g.Access)
+			var seconds *int64
+			if json.Unmarshal(point.Payload["lifetime"], &seconds) == nil && seconds != nil {
+				g.recordedLife = new(time.Duration(*seconds) * time.Second)
+			}
 			g.ID = point.ID.UUID
 			grants[g.ID] = g
 		}
@@ -100,6 +106,9 @@ func readGrants(ctx context.Context, peer *clusterapi.Client) (map[string]grant,
 }
 
 func recordID(ctx context.Context, peer *clusterapi.Client, id, name string, want declaration.Token) error {
-	payload := clusterapi.Object{"id": id, "name": name, "revision": want.Revision, "access": accessOf(want)}
+	payload := clusterapi.Object{
+		"id": id, "name": name, "revision": want.Revision, "access": accessOf(want),
+		"lifetime": int64(lifeOf(want) / time.Second),
+	}
 	return peer.Upsert(ctx, marks.TokenCollection, clusterapi.Object{"id": id, "vector": clusterapi.Object{}, "payload": payload})
 }

@@ -169,8 +169,11 @@ func (p pass) keep(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	want := p.Declared.Valid[name]
-	plan := planToken(tokenFacts{name: name, want: want, held: have, registry: p.registry, freshID: string(uuid.NewUUID()), now: p.Now()})
+	facts := tokenFacts{
+		name: name, want: p.Declared.Valid[name], held: have, registry: p.registry,
+		freshID: string(uuid.NewUUID()), now: p.Now(),
+	}
+	plan := planToken(facts)
 	if plan.clear {
 		return client.UpdateSecret(ctx, secret, map[string][]byte{Entry: {}})
 	}
@@ -180,7 +183,7 @@ func (p pass) keep(ctx context.Context, name string) error {
 	if !plan.sign {
 		return nil
 	}
-	token, err := Sign(name, want, plan.id, p.keys[0], p.Now())
+	token, err := Sign(name, facts.signed(), plan.id, p.keys[0], p.Now())
 	if err != nil {
 		return err
 	}

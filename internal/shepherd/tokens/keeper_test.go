@@ -40,7 +40,9 @@ func newScene(t *testing.T) *scene {
 	s := &scene{t: t, cluster: clusterstub.New(1), api: fake.NewSimpleClientset(secret)}
 	s.ids = s.cluster.Add(marks.TokenCollection)
 	s.ids.Metadata()[formatKey] = formatVersion
-	s.ids.Points = []clusterapi.Object{{"id": "old", "payload": clusterapi.Object{"name": "app", "revision": 1, "access": accessOf(reading(1))}}}
+	s.ids.Points = []clusterapi.Object{{"id": "old", "payload": clusterapi.Object{
+		"name": "app", "revision": 1, "access": accessOf(reading(1)), "lifetime": 30 * 24 * 3600,
+	}}}
 	s.Keeper = Keeper{
 		Secrets: Secrets{API: s.api, Release: kube.Names{Namespace: "shop", StatefulSet: "q"}},
 		Peers:   s.cluster.Client().Peers, Anonymous: &http.Client{Transport: s.cluster},
@@ -98,7 +100,10 @@ func TestWhatAPassChanges(t *testing.T) {
 		"a mistake":           {nothing, "app: {misspelled: true}", ""},
 		"a removed token":     {nothing, "another: {collections: {own: read}}", "revoke"},
 		"the last is removed": {nothing, "", "revoke-all"},
+		"a shorter lifetime":  {nothing, "app: {revision: 1, lifetime: 1d, collections: {own: read}}", "revoke record secret"},
+		"an upgrade":          {func(s *scene) { delete(s.ids.Points[0]["payload"].(clusterapi.Object), "lifetime") }, same, "record"},
 
+		"a standby, more rights":  {standby, "app: {revision: 1, lifetime: never, collections: {own: write}}", ""},
 		"a standby, a revision":   {standby, revised, ""},
 		"a standby, a removal":    {standby, "another: {collections: {own: read}}", ""},
 		"a standby, no tokens":    {standby, "", ""},
@@ -134,6 +139,19 @@ func TestWhatAPassChanges(t *testing.T) {
 		c.arrange(s)
 		assert.Equal(t, c.want, s.reconcile(c.values), name)
 	}
+}
+
+func TestAStandbyDeliversTheRecordedRightsWithThePrimarysID(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.Standby = true
+	s.ids.Points[0]["id"] = "reissued"
+	require.Equal(t, "secret", s.reconcile("app: {revision: 1, lifetime: never, collections: {own: write, more: read}}"))
+	_, secret, err := s.open(t.Context(), "app")
+	require.NoError(t, err)
+	delivered := verify(string(secret.Data[Entry]), "app", s.Keys()).grant
+	assert.Equal(t, "reissued", delivered.ID)
+	assert.True(t, delivered.matches(reading(1)), "%+v", delivered)
 }
 
 func TestWithoutTokensNoCollectionIsDeletedUnseen(t *testing.T) {

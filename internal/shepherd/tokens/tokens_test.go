@@ -145,6 +145,8 @@ func TestTheLifeOfAToken(t *testing.T) {
 	assert.True(t, works(token))
 	assert.False(t, works(revoked))
 
+	replaced("a longer lifetime", "app: {namespace: shop, lifetime: never, collections: {own: read}}", true)
+	replaced("a shorter lifetime", read, false)
 	replaced("another revision", "app: {namespace: shop, revision: 2, collections: {own: read}}", false)
 	assert.True(t, works(reconcile("app: {misspelled: true}")), "a mistake revokes nothing")
 	assert.False(t, works(reconcile("another: {collections: {own: read}}")), "it is removed")
