@@ -45,16 +45,17 @@ func (m *message[M]) UnmarshalJSON(text []byte) error {
 func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdrant.CollectionInfo) (d definition, err error) {
 	config := proto.CloneOf(info.GetConfig())
 	params := config.GetParams()
-	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
-		config.OptimizerConfig.MaxOptimizationThreads = nil
-		delete(config.Metadata, metadata.Deferral)
-	}
 	d.Collection.request = &qdrant.CreateCollection{
 		VectorsConfig: params.GetVectorsConfig(), SparseVectorsConfig: params.GetSparseVectorsConfig(), ShardingMethod: params.ShardingMethod,
 		ShardNumber: new(params.GetShardNumber()), ReplicationFactor: params.ReplicationFactor, WriteConsistencyFactor: params.WriteConsistencyFactor,
 		HnswConfig: config.GetHnswConfig(), OptimizersConfig: config.GetOptimizerConfig(),
 		WalConfig: config.GetWalConfig(), QuantizationConfig: config.GetQuantizationConfig(), StrictModeConfig: config.GetStrictModeConfig(),
 		Metadata: config.GetMetadata(),
+	}
+	removeShepherdMarks(d.Collection.request)
+	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
+		setOptimizerThreads(d.Collection.request, nil)
+		delete(d.Collection.request.Metadata, metadata.Deferral)
 	}
 	d.Unknown = unknownSettings(info)
 	placement.SetPayload(d.Collection.request, placement.OfPayload(params))
@@ -73,6 +74,15 @@ func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdran
 		err = d.readShardKeys(ctx, db, name)
 	}
 	return d, err
+}
+
+// setOptimizerThreads replaces max_optimization_threads; nil leaves it to the server. A description also has the number
+// in a deprecated field, which the server prefers in a request.
+func setOptimizerThreads(request *qdrant.CreateCollection, threads *qdrant.MaxOptimizationThreads) {
+	if optimizers := request.GetOptimizersConfig(); optimizers != nil {
+		optimizers.MaxOptimizationThreads = threads
+		optimizers.DeprecatedMaxOptimizationThreads = nil
+	}
 }
 
 func (d *definition) readShardKeys(ctx context.Context, db *vector.DB, name string) error {

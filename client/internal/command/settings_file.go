@@ -77,6 +77,8 @@ func readSettings(given, export string) (*settingsFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the settings in %s: %w; --settings none loads without them", f.path, err)
 	}
+	// The exports of earlier releases have the marks.
+	removeShepherdMarks(f.Collection.request)
 	return f, nil
 }
 

@@ -1,0 +1,39 @@
+package command
+
+import (
+	"encoding/json"
+	"maps"
+	"strings"
+
+	"github.com/qdrant/go-client/qdrant"
+)
+
+// Shepherd's keys in the metadata of a collection. They say what goes on with that one collection, and shepherd would
+// take another that has them for a standby's copy, or for the work of a restore.
+const (
+	// followMark also begins the keys of the follower's records.
+	followMark  = "shepherd-follow-v1"
+	restoreMark = "shepherd-restore"
+)
+
+// removeShepherdMarks makes the request that of an ordinary collection. The optimizers of a standby's copy are off, and
+// its mark has the primary's setting.
+func removeShepherdMarks(request *qdrant.CreateCollection) {
+	if mark := request.GetMetadata()[followMark]; mark != nil {
+		setOptimizerThreads(request, primaryThreads(mark.GetStringValue()))
+	}
+	maps.DeleteFunc(request.GetMetadata(), func(key string, _ *qdrant.Value) bool {
+		return key == restoreMark || strings.HasPrefix(key, followMark)
+	})
+}
+
+// primaryThreads returns the number in a follower's mark, or nil if the server chooses it.
+func primaryThreads(mark string) *qdrant.MaxOptimizationThreads {
+	var followed struct {
+		Threads *uint64 `json:"threads"`
+	}
+	if json.Unmarshal([]byte(mark), &followed) != nil || followed.Threads == nil {
+		return nil
+	}
+	return qdrant.NewMaxOptimizationThreads(*followed.Threads)
+}
