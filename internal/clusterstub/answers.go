@@ -243,7 +243,9 @@ func (c *Cluster) change(r call) {
 	_ = json.Unmarshal([]byte(r.Body), &body) // some bodies are no objects
 	switch r.route {
 	case "PUT /cluster/metadata/keys/*":
-		c.Metadata[r.name] = strings.Trim(r.Body, `"`)
+		var text string
+		_ = json.Unmarshal([]byte(r.Body), &text) // shepherd stores only texts
+		c.Metadata[r.name] = text
 	case "PUT /collections/*":
 		created := c.Add(r.name)
 		maps.Copy(created.Metadata(), body.Child("metadata"))

@@ -104,10 +104,12 @@ func builtAt(segment clusterapi.Segment) uint64 {
 	return built
 }
 
-func lastVersion(m clusterapi.Manifest) uint64 {
-	var last uint64
-	for _, segment := range m {
-		last = max(last, segment.Version)
+// sharesSegment reports whether two manifests have a segment in common.
+func sharesSegment(one, other clusterapi.Manifest) bool {
+	for id := range one {
+		if _, shared := other[id]; shared {
+			return true
+		}
 	}
-	return last
+	return false
 }

@@ -16,6 +16,7 @@ type board struct {
 	mu          sync.Mutex
 	status      Status
 	collections map[string]*entry
+	objections  []objection
 }
 
 type entry struct {
@@ -65,7 +66,17 @@ func (b *board) list(standby, primary observation) {
 
 func (b *board) setProblem(err error) { b.update(func(s *Status) { s.Problem = message(err) }) }
 
-func (b *board) forgetAll() { b.update(func(*Status) { clear(b.collections) }) }
+func (b *board) setObjections(list []objection) { b.update(func(*Status) { b.objections = list }) }
+
+func (b *board) knownObjections() (list []objection) {
+	b.update(func(*Status) { list = b.objections })
+	return list
+}
+
+func (b *board) forgetAll() {
+	b.update(func(*Status) { clear(b.collections) })
+	b.setObjections(nil)
+}
 
 func (b *board) forget(name string) { b.update(func(*Status) { delete(b.collections, name) }) }
 
@@ -116,6 +127,10 @@ func (b *board) snapshot() Status {
 	defer b.mu.Unlock()
 	s := b.status
 	s.Time = time.Now().UTC()
+	s.Warnings = slices.Clone(s.Warnings)
+	for _, o := range b.objections {
+		s.Warnings = append(s.Warnings, o.String())
+	}
 	s.Collections = []CollectionStatus{}
 	for _, name := range slices.Sorted(maps.Keys(b.collections)) {
 		s.Collections = append(s.Collections, b.collections[name].status())

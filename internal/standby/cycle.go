@@ -23,6 +23,9 @@ type cycle struct {
 	final bool
 	// busy says why another cycle may find more, even if clients no longer write.
 	busy string
+	// report is the primary's, and objections are those to its collections and declarations.
+	report     Report
+	objections []objection
 }
 
 // run returns nil if every collection of the primary was copied.
@@ -71,6 +74,9 @@ func (c *cycle) begin(ctx context.Context) (aliases map[string]string, err error
 		return nil, err
 	}
 	if err := requireFeature(ctx, c.standby, c.primary); err != nil {
+		return nil, err
+	}
+	if err := c.review(ctx); err != nil {
 		return nil, err
 	}
 	c.board.list(c.standby, c.primary)
@@ -141,8 +147,8 @@ func (c *cycle) handleOrphans(ctx context.Context) error {
 		if c.primary.has(copied.Name) {
 			continue
 		}
-		if !revokesTokens(copied.Name, c.standby, c.primary) {
-			why := fmt.Errorf("the primary no longer has it; shepherd standby rejoin %s deletes the copy", copied.Name)
+		if !deletesCopy(copied.Name, c.standby, c.primary) {
+			why := errors.New("the primary no longer has it" + byRejoin + copied.Name + " deletes the copy")
 			c.board.conclude(copied.Name, haltError{why})
 			continue
 		}

@@ -96,6 +96,12 @@ func revokesTokens(name string, standby, primary observation) bool {
 	})
 }
 
+// deletesCopy reports whether the follower deletes a collection of the standby that the primary has deleted or created
+// again.
+func deletesCopy(name string, standby, primary observation) bool {
+	return marks.IsFollowed(standby.config(name)) && revokesTokens(name, standby, primary)
+}
+
 // aliasChanges returns the aliases to delete on the standby, and those to set. It leaves alone what concerns a collection
 // that was not copied.
 func aliasChanges(onStandby, onPrimary map[string]string, copied map[string]bool) (obsolete []string, set map[string]string) {

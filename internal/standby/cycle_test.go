@@ -38,8 +38,57 @@ func TestACycleRecordsAndThenOverwrites(t *testing.T) {
 		require.NoError(s.t, s.Cycle(s.t.Context()))
 		assert.Len(s.t, s.to.Changes(overwrites), 3)
 	})
+	play(t, "deletes of most points", func(s *scene) {
+		fill(s.original(), 8, 1)
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.copied().Replica(13).IDs, 1)
+	})
+	play(t, "a replacement that has half of the points", func(s *scene) {
+		s.replace(2, 1, 2)
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.copied().Replica(13).IDs, 2)
+	})
+	play(t, "the marks of a copy that was brought back to the primary", func(s *scene) {
+		back := s.from.Add("back")
+		back.Config.Child("optimizer_config")["max_optimization_threads"] = 0
+		back.Metadata()[marks.Follow] = encode(marks.Followed{UUID: "earlier", Threads: 2})
+		back.Metadata()[marks.RecordKey(0)] = encode(record{Halt: "of another cluster"})
+		s.catchUp()
+		mark, _ := marks.FollowedOf(s.to.Collections["back"].Config)
+		assert.EqualValues(s.t, 2, mark.Threads)
+		assert.Len(s.t, s.to.Collections["back"].Replica(13).IDs, 4)
+	})
 	play(t, "a snapshot without news is not applied", func(s *scene) {
 		s.original().Replica(1).Queued = 1
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		s.requireNone("")
+	})
+}
+
+// A backup of the standby has only the stored times.
+func TestTheRecordOfAnIdleShardIsRefreshed(t *testing.T) {
+	t.Parallel()
+	play(t, "after some intervals", func(s *scene) {
+		first := s.stored().Is
+		require.False(s.t, first.Received.Before(first.Writes))
+		time.Sleep(refreshCycles * s.Interval)
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.WithinDuration(s.t, time.Now(), s.stored().Is.Deletes, 0)
+		assert.Equal(s.t, first.Received, s.stored().Is.Received, "it has no later write")
+		s.requireNone(overwrites)
+	})
+	play(t, "when its deletes have caught up", func(s *scene) {
+		s.write()
+		s.original().Replica(1).Status = "yellow"
+		s.catchUp()
+		require.True(s.t, s.stored().Is.LacksDeletes())
+		s.original().Replica(1).Status = "green"
+		s.catchUp()
+		assert.False(s.t, s.stored().Is.LacksDeletes())
+	})
+	play(t, "not after another follower's promotion", func(s *scene) {
+		time.Sleep(refreshCycles * s.Interval)
+		s.from.On("/manifest", func() { s.to.Metadata[phaseKey] = "Promoted" })
 		require.NoError(s.t, s.Cycle(s.t.Context()))
 		s.requireNone("")
 	})
@@ -63,25 +112,36 @@ func failDuringTheCopy(s *scene, cluster *clusterstub.Cluster, pattern string) {
 }
 
 var cycleRefusals = map[string]refusal{
-	"promoting":         {"was interrupted", func(s *scene) { s.to.Metadata[phaseKey] = "Promoting" }},
-	"promoted":          {"was promoted", func(s *scene) { s.to.Metadata[phaseKey] = "Promoted" }},
-	"never followed":    {"collections of its own", func(s *scene) { delete(s.to.Metadata, phaseKey) }},
-	"its own source":    {"the same peers", func(s *scene) { s.Primary = s.Standby }},
-	"two standbys":      {"the source is a standby", func(s *scene) { s.from.Metadata[phaseKey] = "Following" }},
-	"untested version":  {"standby.serverVersions", func(s *scene) { s.Versions = []string{"1.0.0"} }},
-	"a newer primary":   {"the standby first", func(s *scene) { s.from.Version = "1.20.0" }},
-	"a failed primary":  {"on the primary: the feature standby", func(s *scene) { failCheck(s.from) }},
-	"a failed standby":  {"on the standby: the feature standby", func(s *scene) { failCheck(s.to) }},
-	"no copy":           {"has not created it", func(s *scene) { delete(s.copied().Metadata(), marks.Follow) }},
-	"created again":     {"created again", func(s *scene) { s.original().Config["uuid"] = "second" }},
-	"more shards":       {"its shards or its unnamed vector", func(s *scene) { s.original().Config.Child("params")["shard_number"] = 2 }},
-	"being restored":    {"restore or resharding", func(s *scene) { s.original().Metadata()[marks.Restore] = "{}" }},
-	"being resharded":   {"restore or resharding", func(s *scene) { s.original().Resharding = true }},
-	"halted earlier":    {"an old reason", func(s *scene) { s.changeRecord(func(r *record) { r.Halt = "an old reason" }) }},
-	"a transfer":        {"transfer within", func(s *scene) { s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}} }},
-	"written":           {"somebody has written", func(s *scene) { fill(s.copied(), 99, 1) }},
-	"the last copy":     {"less than half", func(s *scene) { fill(s.original(), 3, 1) }},
-	"the source is out": {"waiting up to", func(s *scene) { s.original().Replica(1).State = clusterapi.Dead }},
+	"promoting":        {"was interrupted", func(s *scene) { s.to.Metadata[phaseKey] = "Promoting" }},
+	"promoted":         {"was promoted", func(s *scene) { s.to.Metadata[phaseKey] = "Promoted" }},
+	"never followed":   {"collections of its own", func(s *scene) { delete(s.to.Metadata, phaseKey) }},
+	"its own source":   {"the same peers", func(s *scene) { s.Primary = s.Standby }},
+	"two standbys":     {"the source is a standby", func(s *scene) { s.from.Metadata[phaseKey] = "Following" }},
+	"untested version": {"standby.serverVersions", func(s *scene) { s.Versions = []string{"1.0.0"} }},
+	"a newer primary":  {"the standby first", func(s *scene) { s.from.Version = "1.20.0" }},
+	"a failed primary": {"on the primary: the feature standby", func(s *scene) { failCheck(s.from) }},
+	"a failed standby": {"on the standby: the feature standby", func(s *scene) { failCheck(s.to) }},
+	"no copy":          {"has not created it", func(s *scene) { delete(s.copied().Metadata(), marks.Follow) }},
+	"created again":    {"created again", func(s *scene) { s.original().Config["uuid"] = "second" }},
+	"more shards":      {"its shards or its unnamed vector", func(s *scene) { s.original().Config.Child("params")["shard_number"] = 2 }},
+	"being restored":   {"restore or resharding", func(s *scene) { s.original().Metadata()[marks.Restore] = "{}" }},
+	"being resharded":  {"restore or resharding", func(s *scene) { s.original().Resharding = true }},
+	"halted earlier":   {"an old reason", func(s *scene) { s.changeRecord(func(r *record) { r.Halt = "an old reason" }) }},
+	"a transfer":       {"transfer within", func(s *scene) { s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}} }},
+	"written":          {"somebody has written", func(s *scene) { fill(s.copied(), 99, 1) }},
+	"the last copy":    {"less than half", func(s *scene) { fill(s.original(), 3, 1) }},
+	"the last copy, after more writes than it had requests": {"less than half", func(s *scene) { s.replace(99, 4, 11) }},
+	"the last copy, after as many new points":               {"less than half", func(s *scene) { s.replace(99, 11, 12, 13, 14, 15) }},
+	"the last copy, lost during the stream": {"less than half", func(s *scene) {
+		s.whileTheConsensusMoves(func() { fill(s.original(), 99, 11) })
+	}},
+	"the last copy, beside a full replica": {"less than half", func(s *scene) {
+		s.from.Commit++
+		s.original().Replica(1).IDs = []int{1}
+	}},
+	"the copy's ids are unknown":   {unavailable, func(s *scene) { s.from.Commit++; s.to.Fail("/scroll", 0) }},
+	"the source's ids are unknown": {unavailable, func(s *scene) { s.from.Commit++; s.from.Fail("has_id", 0) }},
+	"the source is out":            {"waiting up to", func(s *scene) { s.original().Replica(1).State = clusterapi.Dead }},
 	"no source": {"no Active replica", func(s *scene) {
 		s.original().Replica(1).State = clusterapi.Dead
 		s.original().Replica(2).State = clusterapi.Partial
@@ -343,6 +403,13 @@ func TestShardKeys(t *testing.T) {
 		assert.Len(s.t, s.to.Changes(`shards/delete.*"b"`), 1)
 		assert.Len(s.t, s.to.Changes(`^PUT /collections/c/shards .*"a"`), 1)
 		s.requireNone(overwrites)
+	})
+	play(t, "the key of a halted shard stays", func(s *scene) {
+		keyed(s.from, "a")
+		keyed(s.to, "b")
+		s.copied().Metadata()[marks.RecordKey(1)] = encode(record{Halt: "the last copy"})
+		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "the last copy")
+		s.requireNone("")
 	})
 	play(t, "a new key waits for all peers", func(s *scene) {
 		keyed(s.from, "a")

@@ -42,7 +42,7 @@ func stored(t *testing.T) (config object) {
 func TestStoredMarksOpen(t *testing.T) {
 	t.Parallel()
 	config := stored(t)
-	assert.JSONEq(t, fmt.Sprint(config.Child("metadata")["shepherd-follow-v1-0"]), encode(recordOf(config, 0)))
+	assert.JSONEq(t, fmt.Sprint(config.Child("metadata")["shepherd-follow-v1-0"]), encode(marks.RecordOf(config, 0)))
 	require.NoError(t, conflict(config, object{"uuid": "u"}))
 	require.True(t, marks.IsFollowed(config))
 	assert.JSONEq(t, `{"optimizer_config": {"max_optimization_threads": 2}, "metadata": {"owner": "search"}}`, encode(marks.Unfollow(config)))
@@ -50,7 +50,7 @@ func TestStoredMarksOpen(t *testing.T) {
 
 func TestWhatTheReplicasHave(t *testing.T) {
 	t.Parallel()
-	rec, away := recordOf(stored(t), 0), holding(segments(5))
+	rec, away := marks.RecordOf(stored(t), 0), holding(segments(5))
 	away.absent = []clusterapi.PeerID{2}
 	for name, c := range map[string]struct {
 		replicas

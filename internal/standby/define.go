@@ -68,6 +68,9 @@ func (c *cycle) create(ctx context.Context, _, onPrimary details) (bool, error) 
 
 func (c *cycle) defineKeys(ctx context.Context, onStandby, onPrimary details) (bool, error) {
 	steps := keySteps(keysOf(onStandby), keysOf(onPrimary))
+	if err := mayChangeKeys(onStandby, steps); err != nil {
+		return false, err
+	}
 	for _, step := range steps {
 		if err := c.applyKeyStep(ctx, step, onPrimary); err != nil {
 			return false, err
@@ -111,7 +114,7 @@ func (c *cycle) defineSchema(ctx context.Context, onStandby, onPrimary details) 
 		return false, err
 	}
 	vectors := collectionconfig.VectorSchemas(onPrimary.Config)
-	schema := digest([]any{want.Indexes, vectors})
+	schema := marks.Digest([]any{want.Indexes, vectors})
 	if mark.Schema == schema {
 		return false, nil
 	}

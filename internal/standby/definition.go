@@ -49,7 +49,7 @@ func planCreation(name string, standby, primary observation) (creation, error) {
 	if why == nil {
 		return keepCopy, nil
 	}
-	if marks.IsFollowed(standby.config(name)) && revokesTokens(name, standby, primary) {
+	if deletesCopy(name, standby, primary) {
 		return replaceCopy, nil
 	}
 	return keepCopy, why
@@ -64,20 +64,23 @@ func mayPlaceShards(standby observation, leastPeers int) error {
 }
 
 // copyConfig returns the configuration for the copy of a collection on so many peers. Its optimizers are off, because
-// they would change the segments by which the follower knows the copy.
+// they would change the segments by which the follower knows the copy. The primary's collection has marks of its own if
+// an earlier release of vector has copied it from a standby, and they would pass for those of this follower.
 func copyConfig(onPrimary object, peers int) object {
-	return collectionconfig.WithThreads(collectionconfig.ForPeers(onPrimary, peers), 0)
+	return collectionconfig.WithThreads(collectionconfig.ForPeers(marks.Unfollow(onPrimary), peers), 0)
 }
 
 func markFor(onPrimary object) marks.Followed {
-	return marks.Followed{UUID: collectionconfig.UUID(onPrimary), Threads: collectionconfig.Threads(onPrimary)}
+	threads := collectionconfig.Threads(marks.Unfollow(onPrimary))
+	return marks.Followed{UUID: collectionconfig.UUID(onPrimary), Threads: threads}
 }
 
 // creationRequest returns the request that creates a copy with its mark.
 func creationRequest(onPrimary object, peers int) object {
+	config := copyConfig(onPrimary, peers)
 	metadata := object{marks.Follow: encode(markFor(onPrimary))}
-	maps.Copy(metadata, collectionconfig.Metadata(onPrimary))
-	return collectionconfig.WithMetadata(collectionconfig.Creation(copyConfig(onPrimary, peers)), metadata)
+	maps.Copy(metadata, collectionconfig.Metadata(config))
+	return collectionconfig.WithMetadata(collectionconfig.Creation(config), metadata)
 }
 
 // settingsUpdate returns the update that gives a copy the primary's settings and metadata, or nil if its mark says that
@@ -87,7 +90,7 @@ func settingsUpdate(onStandby, onPrimary object, peers int) object {
 	oldMark, _ := marks.FollowedOf(onStandby)
 	newMark := markFor(onPrimary)
 	newMark.Schema = oldMark.Schema
-	newMark.Settings = digest(want)
+	newMark.Settings = marks.Digest(want)
 	if encode(newMark) == encode(oldMark) {
 		return nil
 	}

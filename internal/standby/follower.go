@@ -32,6 +32,8 @@ type Options struct {
 	MaxRate int64
 	// Versions are the allowed versions of Qdrant. If there are none, any may run that has not failed its check.
 	Versions []string
+	// Declarations are those of the standby, which are compared with the primary's.
+	Declarations Declarations
 	// Warnings adds to the status, unless it is nil.
 	Warnings func(ctx context.Context, standby *clusterapi.Client) []string
 	Log      *slog.Logger
@@ -50,6 +52,8 @@ type Follower struct {
 	shards     map[shardName]shardMemory
 	spotChecks map[string]spotCheck
 	pauseUntil time.Time
+	// uneven has the unevenCounts of the last cycle.
+	uneven replicaCounts
 }
 
 // New returns a follower that has sent no request yet.

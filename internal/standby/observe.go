@@ -35,6 +35,8 @@ const (
 	phaseKey = "shepherd-standby-v1"
 	// gateKey is written by tend's WriteGate. It is "true" while no proxy passes writes.
 	gateKey = "shepherd-standby-fenced-v1"
+	// reportKey is written by tend's WriteGate too. It has the Report, as a JSON text.
+	reportKey = "shepherd-standby-report-v1"
 )
 
 func (p Phase) hasCopies() bool { return p == Following || p == Promoting }
@@ -160,6 +162,17 @@ type shardName struct {
 
 func (s shardName) String() string { return fmt.Sprintf("shard %s/%d", s.collection, s.id) }
 
+// argument returns the name as commands take it.
+func (s shardName) argument() string { return fmt.Sprintf("%s/%d", s.collection, s.id) }
+
+// lastingShards returns the shards of the collections that are not temporary, in order.
+func (o observation) lastingShards() (shards []shardName) {
+	for _, name := range o.lasting() {
+		shards = append(shards, shardsOf(o.collections[name])...)
+	}
+	return shards
+}
+
 func (o observation) shard(peer clusterapi.PeerID, s shardName) clusterapi.ShardDetails {
 	for _, shard := range o.views[peer][s.collection].Shards {
 		if shard.ID == s.id {
@@ -181,6 +194,19 @@ func (o observation) active(s shardName) []clusterapi.PeerID {
 			peers = append(peers, peer)
 		}
 	}
+	return peers
+}
+
+// activeButAway returns the peers that do not answer, and whose replica of a shard the leader has as Active, in order.
+func (o observation) activeButAway(s shardName) (peers []clusterapi.PeerID) {
+	for _, shard := range o.collections[s.collection].Shards {
+		for peer, state := range shard.States {
+			if shard.ID == s.id && state == clusterapi.Active && o.Peers[peer] == nil {
+				peers = append(peers, peer)
+			}
+		}
+	}
+	slices.Sort(peers)
 	return peers
 }
 

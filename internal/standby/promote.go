@@ -9,7 +9,8 @@ import (
 )
 
 // Promote turns the copies into ordinary collections, and returns the recovery point of each. Without force, it first
-// waits until the primary refuses writes and everything is copied. It can be repeated after an interruption.
+// waits until the primary refuses writes and everything is copied, and refuses if there is an objection. It can be
+// repeated after an interruption.
 func (f *Follower) Promote(ctx context.Context, p Promotion, say func(string)) (map[string]RecoveryPoint, error) {
 	run := promoter{Follower: f, Promotion: p, say: say, points: map[string]RecoveryPoint{}}
 	err := f.command(ctx, run.promote)
@@ -42,10 +43,10 @@ func (p promoter) promote(ctx context.Context) error {
 		if err := retry(ctx, "the last writes", p.say, p.catchUp); err != nil {
 			return fmt.Errorf("nothing is promoted: %w", err)
 		}
-		p.say("The primary refuses writes, and the standby has all of them.")
+		p.say("The primary refuses writes, and the standby has " + p.promised() + ".")
 	}
 
-	before := p.Status()
+	before, objections := p.Status(), p.board.knownObjections()
 	err = retry(ctx, "the promotion", p.say, func(ctx context.Context) error { return p.release(ctx, planned) })
 	if err != nil {
 		return err
@@ -56,10 +57,14 @@ func (p promoter) promote(ctx context.Context) error {
 	for _, note := range uncopiedNotes(before, standby.phase, p.points) {
 		p.say(note)
 	}
+	for _, o := range objections {
+		p.say("Warning: " + o.fact + ".")
+	}
 	return nil
 }
 
-// catchUp returns nil after a cycle that began while the primary refused writes, and that found nothing new.
+// catchUp returns nil after a cycle that began while the primary refused writes, and that found nothing new and
+// no objection.
 func (p promoter) catchUp(ctx context.Context) error {
 	primary, err := observe(ctx, p.Primary)
 	if err != nil {
@@ -75,7 +80,30 @@ func (p promoter) catchUp(ctx context.Context) error {
 	if c.busy != "" {
 		return errors.New(c.busy)
 	}
-	return nil
+	return p.approve(ctx, &c)
+}
+
+// approve returns a halt if there are objections after the last cycle.
+func (p promoter) approve(ctx context.Context, last *cycle) error {
+	if p.AllowDifferingReplicas {
+		return p.checkObjections(last.objections)
+	}
+	found, err := compareReplicas(ctx, last.primary, last.report)
+	if err != nil {
+		return err
+	}
+	// The comparison overrules what the counts and the primary's tend have said.
+	objections := slices.Concat(last.objections, found)
+	p.board.setObjections(objections)
+	if err := p.checkObjections(objections); err != nil {
+		return err
+	}
+	// The comparison may have taken so long that somebody has cancelled the switch.
+	primary, err := observe(ctx, p.Primary)
+	if err != nil {
+		return err
+	}
+	return mayCatchUp(primary)
 }
 
 // release makes all replicas equal, and only then removes the marks. Replicas that differ would stay Active and different.
@@ -96,7 +124,7 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 		p.points[copied.Name] = point
 		p.Log.InfoContext(ctx, "promoting collection "+copied.Name, "writes", point.Writes, "deletes", point.Deletes)
 		if !planned {
-			p.say(copied.Name + ": " + point.losses(time.Now()))
+			p.say(copied.Name + ": " + losses(point, time.Now()))
 		}
 		if err := standby.Leader.UpdateCollection(ctx, copied.Name, releaseUpdate(copied)); err != nil {
 			return err

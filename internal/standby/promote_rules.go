@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
@@ -19,6 +20,10 @@ type Promotion struct {
 	Force bool `json:"force"`
 	// Ignore has shards, as COLLECTION/SHARD, whose replicas are left as they are.
 	Ignore []string `json:"ignore"`
+	// Each of these overrides one kind of objection to a planned promotion.
+	AllowDifferingReplicas     bool `json:"allowDifferingReplicas"`
+	AllowDifferingDeclarations bool `json:"allowDifferingDeclarations"`
+	KeepDeletedCollections     bool `json:"keepDeletedCollections"`
 }
 
 func mayPromote(phase Phase) error {
@@ -32,6 +37,14 @@ func mayPromote(phase Phase) error {
 // interruption cannot, because some of its collections are no copies any more.
 func (p Promotion) isPlanned(phase Phase) bool { return phase == Following && !p.Force }
 
+// promised says which of the primary's writes the standby has after the last cycle.
+func (p Promotion) promised() string {
+	if p.AllowDifferingReplicas {
+		return "those of one replica of each shard"
+	}
+	return "all of them"
+}
+
 // mayCatchUp returns an error while a last cycle could not make the standby complete.
 func mayCatchUp(primary observation) error {
 	if !primary.refusesWrites {
@@ -41,7 +54,7 @@ func mayCatchUp(primary observation) error {
 }
 
 func (p Promotion) ignores(s shardName) bool {
-	return slices.Contains(p.Ignore, fmt.Sprintf("%s/%d", s.collection, s.id))
+	return slices.Contains(p.Ignore, s.argument())
 }
 
 // checkNotRecovering returns an error while the points of a replica may still change.
@@ -77,8 +90,8 @@ func releaseUpdate(copied details) object {
 	return collectionconfig.WithMetadata(collectionconfig.ThreadsUpdate(mark.Threads), metadata)
 }
 
-// losses says what a promotion from this recovery point may lose.
-func (p RecoveryPoint) losses(now time.Time) string {
+// losses says what a promotion from a recovery point may lose.
+func losses(p RecoveryPoint, now time.Time) string {
 	since := func(t time.Time) string { return fmt.Sprintf("since %s (%s ago)", t.Format(time.RFC3339), age(t, now)) }
 	switch {
 	case p.Writes.IsZero():
@@ -98,7 +111,9 @@ func uncopiedNotes(before Status, phase Phase, promoted map[string]RecoveryPoint
 		// After an interruption, the earlier attempt may have promoted it.
 		neverCopied := !isPromoted && phase == Following
 		if c.Halted || neverCopied {
-			notes = append(notes, c.Name+" was not being copied: "+cmp.Or(c.Problem, "it is new"))
+			// The remedy of a halt is for a standby, which this cluster no longer is.
+			why, _, _ := strings.Cut(c.Problem, byRejoin)
+			notes = append(notes, c.Name+" was not being copied: "+cmp.Or(why, "it is new"))
 		}
 	}
 	return append(notes, before.droppedNotes()...)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // replicas are those of one shard of the standby.
@@ -23,7 +24,7 @@ func (r replicas) first() clusterapi.Manifest { return r.manifests[r.peers()[0]]
 
 // has reports whether a peer's replica is loaded and has a signature.
 func (r replicas) has(peer clusterapi.PeerID, wanted string) bool {
-	return wanted != "" && signature(r.manifests[peer]) == wanted
+	return wanted != "" && marks.Signature(r.manifests[peer]) == wanted
 }
 
 // without returns the peers whose replicas have another signature, in order.
@@ -37,36 +38,14 @@ func (r replicas) loaded() []clusterapi.PeerID {
 }
 
 func (r replicas) equal(other replicas) bool {
-	sameSignature := func(a, b clusterapi.Manifest) bool { return signature(a) == signature(b) }
+	sameSignature := func(a, b clusterapi.Manifest) bool { return marks.Signature(a) == marks.Signature(b) }
 	return len(r.transfers) == len(other.transfers) && maps.EqualFunc(r.manifests, other.manifests, sameSignature)
 }
 
 // newest returns the replica with the latest points, or 0 if none is loaded. known is false if the record explains no
 // replica.
 func (r replicas) newest(rec record) (peer clusterapi.PeerID, has revision, known bool) {
-	if rec.Faulty {
-		rec.Is.RecoveryPoint = RecoveryPoint{}
-		rec.Was.RecoveryPoint = RecoveryPoint{}
-	}
-	loaded := r.loaded()
-	if len(loaded) == 0 {
-		return 0, revision{}, false
-	}
-	for _, recorded := range []revision{rec.Is, rec.Was} {
-		for _, peer := range loaded {
-			if r.has(peer, recorded.Signature) {
-				return peer, recorded, true
-			}
-		}
-	}
-	peer = loaded[len(loaded)-1]
-	has = revision{Signature: signature(r.manifests[peer])}
-	if rec.Altered {
-		has.RecoveryPoint = rec.Is.RecoveryPoint
-		return peer, has, true
-	}
-	neverCopied := rec == record{}
-	return peer, has, neverCopied
+	return rec.Newest(r.manifests)
 }
 
 // written reports whether somebody else has written to the shard. A write reaches all Active replicas, so one that is

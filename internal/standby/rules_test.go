@@ -12,18 +12,15 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 func TestThePlanForAShard(t *testing.T) {
 	t.Parallel()
 	earlier, now := time.Unix(100, 0), time.Unix(200, 0)
-	lose := func(f *shardFacts) {
-		f.source.manifest = segments(2)
-		f.primaryPoints = 49
-	}
 	type outcome struct {
-		halts, streams, incremental bool
-		deletes                     time.Time
+		streams, incremental bool
+		deletes              time.Time
 	}
 	incremental, whole := outcome{streams: true, incremental: true, deletes: now}, outcome{streams: true, deletes: now}
 	for name, c := range map[string]struct {
@@ -40,27 +37,52 @@ func TestThePlanForAShard(t *testing.T) {
 		"a replica is behind": {func(f *shardFacts) { f.copies = holding(segments(7), segments(6)) }, whole},
 		"an altered schema":   {func(f *shardFacts) { f.record.Altered = true }, whole},
 		"a faulty copy":       {func(f *shardFacts) { f.record.Faulty = true }, whole},
-		"a lost shard":        {lose, outcome{halts: true}},
-		"exactly half":        {func(f *shardFacts) { lose(f); f.primaryPoints = 50 }, whole},
-		"many deletes":        {func(f *shardFacts) { lose(f); f.source.manifest = segments(8) }, incremental},
-		"after a rejoin":      {func(f *shardFacts) { lose(f); f.record = record{} }, whole},
+		"after a rejoin":      {func(f *shardFacts) { f.record = record{} }, whole},
 		"optimizing":          {func(f *shardFacts) { f.source.optimizing = true }, outcome{incremental: true, deletes: earlier}},
 		"another optimizing":  {func(f *shardFacts) { f.source.optimizing, f.source.peer = true, 2 }, outcome{streams: true}},
 	} {
-		is := revision{Signature: signature(segments(7)), RecoveryPoint: RecoveryPoint{earlier, earlier}}
+		is := revision{Signature: marks.Signature(segments(7)), RecoveryPoint: RecoveryPoint{Writes: earlier, Deletes: earlier}}
 		facts := shardFacts{
 			record: record{Source: 1, Commit: 5, Is: is}, copies: holding(segments(7), segments(7)),
-			source: source{peer: 1, commit: 5, manifest: segments(7), at: now}, primaryPoints: 100, standbyPoints: 100,
+			source: source{peer: 1, commit: 5, manifest: segments(7), at: now},
 		}
 		c.change(&facts)
 		plan := planShard(facts)
-		assert.Equal(t, c.want, outcome{plan.halt != "", plan.stream, plan.incremental, plan.next.Is.Deletes}, name)
+		assert.Equal(t, c.want, outcome{plan.stream, plan.incremental, plan.next.Is.Deletes}, name)
+	}
+}
+
+func TestWhenTheStandbyMayHaveTheLastCopy(t *testing.T) {
+	t.Parallel()
+	unrelated := clusterapi.Manifest{"other": {ID: "other", Version: 99}}
+	nothing := func(*shardFacts) {}
+	for name, c := range map[string]struct {
+		change func(*shardFacts)
+		sent   clusterapi.Manifest
+		want   bool
+	}{
+		"the history continues":     {nothing, segments(8), false},
+		"a version has gone back":   {nothing, segments(6), true},
+		"no segment in common":      {nothing, unrelated, true},
+		"another commit":            {func(f *shardFacts) { f.source.commit++ }, segments(99), true},
+		"another commit, no change": {func(f *shardFacts) { f.source.commit++ }, segments(7), false},
+		"another source":            {func(f *shardFacts) { f.source.peer++ }, segments(99), true},
+		"after a rejoin":            {func(f *shardFacts) { f.record = record{} }, unrelated, false},
+		"no copy is loaded":         {func(f *shardFacts) { f.copies = holding(nil) }, unrelated, false},
+	} {
+		facts := shardFacts{
+			record: record{Source: 1, Commit: 5, Is: revision{Signature: marks.Signature(segments(7))}},
+			copies: holding(segments(7)), source: source{peer: 1, commit: 5, manifest: segments(7)},
+		}
+		c.change(&facts)
+		assert.Equal(t, c.want, facts.mayBeLastCopy("c", c.sent), name)
+		assert.False(t, facts.mayBeLastCopy(marks.TokenCollection, c.sent), "%s: revocations must arrive", name)
 	}
 }
 
 func TestWhetherTheReplicasAreCurrentEnoughToPromote(t *testing.T) {
 	t.Parallel()
-	rec := record{Is: revision{Signature: signature(segments(7))}, Was: revision{Signature: signature(segments(6))}}
+	rec := record{Is: revision{Signature: marks.Signature(segments(7))}, Was: revision{Signature: marks.Signature(segments(6))}}
 	withOneAway := func(r replicas) replicas {
 		r.absent = []clusterapi.PeerID{9}
 		return r

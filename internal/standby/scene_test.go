@@ -34,7 +34,7 @@ func play(t *testing.T, name string, test func(*scene)) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &scene{t: t, from: clusterstub.New(1, 2), to: clusterstub.New(11, 12, 13)}
 			s.Follower = New(Options{
-				Primary: s.from.Client(), Standby: s.to.Client(), Peers: 3, Patience: time.Hour,
+				Primary: s.from.Client(), Standby: s.to.Client(), Peers: 3, Patience: time.Hour, Interval: time.Minute,
 				Log: slog.New(slog.DiscardHandler),
 			})
 			s.from.Add("c")
@@ -54,7 +54,7 @@ func (s *scene) original() *clusterstub.Collection { return s.from.Collections["
 
 func (s *scene) copied() *clusterstub.Collection { return s.to.Collections["c"] }
 
-func (s *scene) stored() record { return recordOf(s.copied().Config, 0) }
+func (s *scene) stored() record { return marks.RecordOf(s.copied().Config, 0) }
 
 func (s *scene) changeRecord(change func(*record)) {
 	rec := s.stored()
@@ -71,6 +71,12 @@ func fill(c *clusterstub.Collection, version uint64, ids ...int) {
 
 // write adds a point on the primary.
 func (s *scene) write() { fill(s.original(), 8, 1, 2, 3, 4, 5) }
+
+// replace gives the primary's shard another history, which takes its consensus.
+func (s *scene) replace(version uint64, ids ...int) {
+	s.from.Commit++
+	fill(s.original(), version, ids...)
+}
 
 // addShard adds the shard 1 in both clusters. It has not been copied yet.
 func (s *scene) addShard() {

@@ -26,7 +26,7 @@ type shardMemory struct {
 
 // record returns the record of a shard, with the latest times that are known.
 func (f *Follower) record(standby observation, s shardName) record {
-	rec := recordOf(standby.config(s.collection), s.id)
+	rec := marks.RecordOf(standby.config(s.collection), s.id)
 	confirmed := f.shards[s].confirmed
 	if confirmed.Signature == rec.Is.Signature && confirmed.Writes.After(rec.Is.Writes) {
 		rec.Is = confirmed
@@ -98,20 +98,20 @@ func (c *cycle) gather(ctx context.Context, s shardName) (shardFacts, error) {
 	if err != nil {
 		return shardFacts{}, err
 	}
+	queue := c.primary.shard(peer, s).Local.Queue
 	return shardFacts{
 		record: rec,
 		copies: copies,
 		source: source{
-			peer:       peer,
-			manifest:   manifest,
-			commit:     c.primary.commit(),
-			at:         c.at,
-			optimizing: c.primary.optimizing(peer, s),
-			queued:     c.primary.shard(peer, s).Local.Queue.Length > 0,
+			peer:        peer,
+			manifest:    manifest,
+			commit:      c.primary.commit(),
+			at:          c.at,
+			optimizing:  c.primary.optimizing(peer, s),
+			queued:      queue.Length > 0,
+			hidesPoints: queue.Deferred > 0,
 		},
-		primaryPoints: c.primary.pointsOf(s),
-		standbyPoints: c.standby.pointsOf(s),
-		final:         c.final,
+		final: c.final,
 	}, nil
 }
 
@@ -124,15 +124,12 @@ func (c *cycle) copyShard(ctx context.Context, s shardName) (record, error) {
 		return record{}, err
 	}
 	plan := planShard(facts)
-	if plan.halt != "" {
-		return record{}, c.halt(ctx, s, plan.halt)
-	}
 	if facts.source.optimizing {
 		c.busy = s.String() + " is optimizing on the primary"
 	}
 	next := plan.next
 	if plan.stream {
-		next, err = c.stream(ctx, s, facts.copies, plan)
+		next, err = c.stream(ctx, s, facts, plan)
 		if err != nil {
 			return record{}, err
 		}
@@ -141,31 +138,48 @@ func (c *cycle) copyShard(ctx context.Context, s shardName) (record, error) {
 		c.busy = s.String() + " has changed"
 	}
 	c.shards[s] = shardMemory{confirmed: next.Is}
+	if plan.incremental && next.Is.Signature == facts.record.Is.Signature {
+		c.refreshRecord(ctx, s, facts.copies, next)
+	}
 	return next, nil
 }
 
+// refreshRecord stores the record of an unchanged shard from time to time. A failure only leaves the stored times older.
+func (c *cycle) refreshRecord(ctx context.Context, s shardName, copies replicas, confirmed record) {
+	stored := marks.RecordOf(c.standby.config(s.collection), s.id)
+	if c.final || !outdated(stored.Is, confirmed.Is, c.Interval) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	stored.Is = confirmed.Is
+	err := c.checkStandbyUnchanged(ctx, s, copies)
+	if err == nil {
+		err = c.standby.storeRecord(ctx, s, stored)
+	}
+	if err != nil {
+		c.Log.WarnContext(ctx, "storing the recovery point of "+s.String()+": "+err.Error())
+	}
+}
+
 // stream overwrites the replicas of a shard with a snapshot of the source, and returns the record of that snapshot.
-func (c *cycle) stream(ctx context.Context, s shardName, copies replicas, plan shardPlan) (record, error) {
+func (c *cycle) stream(ctx context.Context, s shardName, facts shardFacts, plan shardPlan) (record, error) {
 	next := plan.next
 	t := transfer{
 		shard:    s,
 		from:     c.primary.Peers[next.Source],
-		to:       c.standby.clients(copies.peers()),
-		baseline: baselineFor(copies, plan.incremental, next.Faulty),
+		to:       c.standby.clients(facts.copies.peers()),
+		baseline: baselineFor(facts.copies, plan.incremental, next.Faulty),
 	}
-	t.beforeApply = func(sent string) error {
-		checking, cancel := context.WithTimeout(ctx, askTimeout)
-		defer cancel()
-		if err := c.checkPrimaryUnchanged(checking, s, next.Source, plan.incremental); err != nil {
+	t.beforeApply = func(sent clusterapi.Manifest) error {
+		if err := c.mayOverwrite(ctx, s, facts, plan, sent); err != nil {
 			return err
 		}
-		if err := c.checkStandbyUnchanged(checking, s, copies); err != nil {
-			return err
-		}
-		next.Is.Signature = sent
-		if plan.incremental && sent == next.Was.Signature {
+		next.Is.Signature = marks.Signature(sent)
+		if plan.incremental && next.Is.Signature == next.Was.Signature {
 			return errNothingNew
 		}
+		next.Is.Received = time.Now().UTC()
 		return c.standby.storeRecord(ctx, s, next)
 	}
 	began := time.Now()
@@ -181,6 +195,32 @@ func (c *cycle) stream(ctx context.Context, s shardName, copies replicas, plan s
 		return next, c.standby.storeRecord(ctx, s, next)
 	}
 	return next, nil
+}
+
+// mayOverwrite makes the checks between the arrival of a snapshot and its application. They come so late because the
+// source may be replaced at any time before.
+func (c *cycle) mayOverwrite(
+	ctx context.Context, s shardName, facts shardFacts, plan shardPlan, sent clusterapi.Manifest,
+) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	if err := c.checkPrimaryUnchanged(ctx, s, facts.source.peer, plan.incremental); err != nil {
+		return err
+	}
+	lost := false
+	if facts.mayBeLastCopy(s.collection, sent) {
+		lost, err = c.sourceHasLostPoints(ctx, s, facts)
+		if err != nil {
+			return err
+		}
+	}
+	if err := c.checkStandbyUnchanged(ctx, s, facts.copies); err != nil {
+		return err
+	}
+	if lost {
+		return c.halt(ctx, s, "the primary's replica may have been replaced, and has less than half of the copy's points")
+	}
+	return nil
 }
 
 // account counts the bytes of a stream. It keeps their limit by a pause before the next shard, because the source's

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // This file decides whether a shard of the standby is overwritten, from which replica, and what its next record is.
@@ -14,8 +15,11 @@ import (
 // haltError stops the copying of a collection until an operator acts.
 type haltError struct{ error }
 
+// byRejoin separates the reason of a halt from its remedy.
+const byRejoin = "; shepherd standby rejoin "
+
 func halt(why string) error {
-	return haltError{errors.New(why + "; shepherd standby rejoin discards the standby's version")}
+	return haltError{errors.New(why + byRejoin + "discards the standby's version")}
 }
 
 func halted(err error) bool {
@@ -51,6 +55,8 @@ type source struct {
 	at     time.Time
 	// optimizing is true if a snapshot may lack deletes, and queued if the manifest may lack writes.
 	optimizing, queued bool
+	// hidesPoints is true if reads leave out points that wait for their index.
+	hidesPoints bool
 }
 
 // shardFacts are all that the plan for a shard depends on.
@@ -58,16 +64,12 @@ type shardFacts struct {
 	record record
 	copies replicas
 	source source
-	// The points are those of the fullest Active replica in each cluster.
-	primaryPoints, standbyPoints int
 	// final is true in the cycle before a planned promotion.
 	final bool
 }
 
 // shardPlan says what a cycle does to a shard.
 type shardPlan struct {
-	// halt says why the shard must not be overwritten. If it is set, the other fields are not.
-	halt string
 	next record
 	// stream is false if the standby is known to have everything.
 	stream bool
@@ -76,9 +78,6 @@ type shardPlan struct {
 }
 
 func planShard(f shardFacts) shardPlan {
-	if f.replacedBySmaller() {
-		return shardPlan{halt: "the primary's shard was replaced by one with less than half of its points"}
-	}
 	plan := shardPlan{next: f.nextRecord(), incremental: continues(f.record, f.copies, f.source)}
 	changed := plan.next.Is.Signature != f.record.Is.Signature
 	// A stream waits for the writes that are queued or running, and a manifest does not.
@@ -87,13 +86,45 @@ func planShard(f shardFacts) shardPlan {
 	return plan
 }
 
-// replacedBySmaller reports whether the primary has lost a shard, so that the standby may have its last copy.
-func (f shardFacts) replacedBySmaller() bool {
-	newest, _, _ := f.copies.newest(f.record)
-	copiedBefore := f.record.Source != 0
-	wentBack := lastVersion(f.source.manifest) < lastVersion(f.copies.manifests[newest])
-	lessThanHalf := 2*f.primaryPoints < f.standbyPoints
-	return copiedBefore && wentBack && lessThanHalf
+// mayBeLastCopy reports whether a snapshot may be of a replica that has replaced the one that was copied. If it lacks
+// points then, the primary may have lost them rather than deleted them. Higher versions do not refute that, because
+// they count the requests since the replacement.
+func (f shardFacts) mayBeLastCopy(collection string, sent clusterapi.Manifest) bool {
+	newest, has, _ := f.copies.newest(f.record)
+	hasCopy := f.record.Source != 0 && newest != 0
+	// The primary's tend records lost ids of tokens again, and revoked ones must not stay on the standby.
+	if !hasCopy || collection == marks.TokenCollection || has.Signature == marks.Signature(sent) {
+		return false
+	}
+	from := f.source
+	from.manifest = sent
+	return !continues(f.record, f.copies, from) || !sharesSegment(f.copies.manifests[newest], sent)
+}
+
+// lacksMost reports whether less than half of the sampled ids are among some points.
+func lacksMost(sample []clusterapi.PointID, points []clusterapi.Point) bool {
+	present := map[clusterapi.PointID]bool{}
+	for _, point := range points {
+		present[point.ID] = true
+	}
+	kept := 0
+	for _, id := range sample {
+		if present[id] {
+			kept++
+		}
+	}
+	return 2*kept < len(sample)
+}
+
+// refreshCycles is after how many intervals the record of an unchanged shard gets its present times.
+const refreshCycles = 5
+
+// outdated reports whether a stored revision is to get the times of a cycle that has found no change. A backup reads
+// them there, and would take an idle shard for one that is no longer copied.
+func outdated(stored, confirmed revision, interval time.Duration) bool {
+	old := confirmed.Writes.Sub(stored.Writes) > refreshCycles*interval
+	deletesCaughtUp := stored.LacksDeletes() && !confirmed.LacksDeletes()
+	return old || deletesCaughtUp
 }
 
 // nextRecord returns the record that holds once the source is copied.
@@ -103,7 +134,7 @@ func (f shardFacts) nextRecord() record {
 	return record{
 		Source: f.source.peer,
 		Commit: f.source.commit,
-		Is:     revision{Signature: signature(f.source.manifest), RecoveryPoint: point},
+		Is:     revision{Signature: marks.Signature(f.source.manifest), RecoveryPoint: point, Received: was.Received},
 		Was:    was,
 		Faulty: f.record.Faulty,
 	}

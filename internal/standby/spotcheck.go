@@ -3,13 +3,13 @@ package standby
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 const (
@@ -39,7 +39,7 @@ func (c *cycle) chooseSpotCheck(collection string, shards []shardName) spotCheck
 	total := 1 + c.primary.points(collection)/len(shards)/slicePoints
 	next := spotCheck{
 		shard:  shards[rand.IntN(len(shards))],
-		filter: fmt.Appendf(nil, `{"must":[{"slice":{"total":%d,"index":%d}}]}`, total, rand.IntN(total)),
+		filter: sliceFilter(total, rand.IntN(total)),
 	}
 	c.spotChecks[collection] = next
 	return next
@@ -150,5 +150,5 @@ func differences(before, after, copied clusterapi.Page, deletesCurrent bool) []s
 func canonicalDigest(value any) string {
 	var canonical any
 	_ = json.Unmarshal([]byte(encode(value)), &canonical) // it was encoded just now
-	return digest(canonical)
+	return marks.Digest(canonical)
 }

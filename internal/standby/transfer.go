@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 const (
@@ -33,7 +34,7 @@ type transfer struct {
 	baseline clusterapi.Manifest
 	// beforeApply is called when the whole snapshot is uploaded, and before any replica applies it. An error prevents
 	// that. It may be nil.
-	beforeApply func(signature string) error
+	beforeApply func(sent clusterapi.Manifest) error
 	// received counts the bytes from the source.
 	received int64
 }
@@ -60,11 +61,11 @@ func startUpload(ctx context.Context, peer *clusterapi.Client, s shardName) uplo
 }
 
 // apply lets the replica apply the snapshot. The server may answer 500 after a success, so only the manifest tells.
-func (u upload) apply(ctx context.Context, s shardName, sent string) error {
+func (u upload) apply(ctx context.Context, s shardName, sent clusterapi.Manifest) error {
 	_ = u.body.Close()
 	answer := <-u.answer
 	got, err := u.peer.Manifest(ctx, s.collection, s.id)
-	if signature(got) != sent {
+	if marks.Signature(got) != marks.Signature(sent) {
 		return errors.Join(fmt.Errorf("the replica at %s has not applied the snapshot", u.peer.URL()), answer, err)
 	}
 	return nil
@@ -120,15 +121,15 @@ func (t *transfer) run(ctx context.Context) error {
 	return nil
 }
 
-// copySnapshot copies a snapshot as a plain tar, checks that it is whole, and returns its signature.
-func copySnapshot(to io.Writer, from io.Reader) (string, error) {
+// copySnapshot copies a snapshot as a plain tar, checks that it is whole, and returns its manifest.
+func copySnapshot(to io.Writer, from io.Reader) (clusterapi.Manifest, error) {
 	buffered := bufio.NewReader(from)
 	from = buffered
 	// A gateway may have dropped the request for zstd.
 	if magic, _ := buffered.Peek(4); string(magic) == "\x28\xb5\x2f\xfd" {
 		decoder, err := zstd.NewReader(buffered, zstd.WithDecoderConcurrency(1))
 		if err != nil {
-			return "", fmt.Errorf("decompressing the snapshot: %w", err)
+			return nil, fmt.Errorf("decompressing the snapshot: %w", err)
 		}
 		defer decoder.Close()
 		from = decoder
@@ -144,12 +145,12 @@ func copySnapshot(to io.Writer, from io.Reader) (string, error) {
 		return err
 	})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if len(manifest) == 0 {
-		return "", errors.New("the snapshot has no segment manifests: see shepherd check --features")
+		return nil, errors.New("the snapshot has no segment manifests: see shepherd check --features")
 	}
-	return signature(manifest), nil
+	return manifest, nil
 }
 
 // meter counts the bytes of a stream, and puts off its stall timer with each read.

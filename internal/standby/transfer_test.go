@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 )
 
@@ -17,7 +18,7 @@ func TestAnInterruptedTransferIsNotApplied(t *testing.T) {
 		defer interrupt()
 		s.duringTheCopy(interrupt)
 		interrupted := transfer{shard: shardName{"c", 0}, from: s.Primary.Seeds[0], to: s.Standby.Seeds}
-		interrupted.beforeApply = func(string) error {
+		interrupted.beforeApply = func(clusterapi.Manifest) error {
 			s.t.Error("the snapshot is about to be applied")
 			return nil
 		}

@@ -15,6 +15,8 @@ type WriteGate struct {
 	Cluster clusterclient.Cluster
 	// Closed reports whether the role is standby, and no pod of the proxy with another role is left.
 	Closed func(context.Context) (bool, error)
+	// Report returns what else the other region has to know, unless it is nil.
+	Report func(context.Context) (Report, error)
 }
 
 // Reconcile writes only a change, because each entry of the consensus makes the next cycle larger.
@@ -27,6 +29,10 @@ func (g WriteGate) Reconcile(ctx context.Context) (problems []error, err error) 
 	if err != nil {
 		return nil, err
 	}
+	// A planned promotion begins when the gate is closed, so the report has to be current by then.
+	if err := g.publishReport(ctx, m.Leader); err != nil {
+		return nil, err
+	}
 	published, err := gateClosed(ctx, m.Leader)
 	if err != nil {
 		return nil, err
@@ -35,6 +41,17 @@ func (g WriteGate) Reconcile(ctx context.Context) (problems []error, err error) 
 		return nil, nil
 	}
 	return nil, m.Leader.SetMetadata(ctx, gateKey, strconv.FormatBool(closed))
+}
+
+func (g WriteGate) publishReport(ctx context.Context, leader *clusterapi.Client) error {
+	if g.Report == nil {
+		return nil
+	}
+	report, err := g.Report(ctx)
+	if err != nil {
+		return err
+	}
+	return report.publish(ctx, leader)
 }
 
 func gateClosed(ctx context.Context, peer *clusterapi.Client) (bool, error) {

@@ -91,6 +91,7 @@ func (o *followOptions) connectSource(s *session) error {
 		}
 	}
 	o.follower.Primary = standby.ThroughProxy(o.source, source.HTTP)
+	o.follower.Declarations = declared.Digests()
 	o.follower.Warnings = func(ctx context.Context, peer *clusterapi.Client) []string {
 		warnings := tokens.Mismatches(ctx, peer, declared.Tokens)
 		isOwn := func(key string) bool { return slices.Contains(own.Keys.Keys(), key) }

@@ -43,6 +43,12 @@ func (o *promoteOptions) addFlags(f *flags) {
 	f.include(&o.controlFlags)
 	f.BoolVar(&o.request.Force, "force", false, "promote without the primary, and lose the writes that are not copied yet")
 	f.StringSliceVar(&o.request.Ignore, "ignore", nil, "COLLECTION/SHARD without a usable replica, which is left for shepherd accept-loss or repair")
+	f.BoolVar(&o.request.AllowDifferingReplicas, "allow-differing-replicas", false,
+		"do not compare the primary's replicas, and lose the writes that the copied one lacks")
+	f.BoolVar(&o.request.AllowDifferingDeclarations, "allow-differing-declarations", false,
+		"promote although the regions' collections, aliases or auth.tokens differ; tend then applies the standby's")
+	f.BoolVar(&o.request.KeepDeletedCollections, "keep-deleted-collections", false,
+		"promote also the collections that the primary does not have")
 	f.duration(&o.request.Timeout, "timeout", 30*time.Minute, "how long to wait")
 }
 

@@ -2,10 +2,13 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
@@ -33,7 +36,27 @@ func (o *roleFlags) restrict(loop *tend.Options) {
 }
 
 func (a applications) writeGate() periodic.Service {
-	return a.every(a.loop.Interval, "standby", "Standby", !a.isStandby(), standby.WriteGate{Cluster: a.cluster, Closed: a.gateClosed})
+	interval := a.applyEvery
+	if a.isStandby() {
+		// Clients cannot write while a planned promotion waits for the gate.
+		interval = a.loop.Interval
+	}
+	gate := standby.WriteGate{Cluster: a.cluster, Closed: a.gateClosed, Report: a.standbyReport}
+	return a.every(interval, "standby", "Standby", false, gate)
+}
+
+// standbyReport returns what the follower of the other region checks before a planned promotion.
+func (a applications) standbyReport(ctx context.Context) (standby.Report, error) {
+	state, err := a.client.State(ctx)
+	if err != nil {
+		return standby.Report{}, err
+	}
+	report := standby.Report{Declarations: a.declared.Digests()}
+	for shard := range consistency.Parse(state[consistency.Key]).Differing() {
+		report.Differing = append(report.Differing, fmt.Sprintf("%s/%d", shard.Collection, shard.Shard))
+	}
+	slices.Sort(report.Differing)
+	return report, nil
 }
 
 // gateClosed reports whether this is a standby, and no pod of the proxy is left that passes writes.

@@ -6,12 +6,19 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 func TestTendWritesNoPointsOnAStandby(t *testing.T) {
@@ -34,10 +41,29 @@ func TestTendWritesNoPointsOnAStandby(t *testing.T) {
 				loop = service
 			}
 		}
-		standby := role == "standby"
+		isStandby := role == "standby"
 		assert.Equal(t, services, running, role)
-		assert.Equal(t, standby, loop.loop.Method == act.KeepSegments, role)
-		assert.Equal(t, !standby, loop.loop.Compare.Repair, role)
-		assert.Equal(t, standby, loop.loop.Settings.TemporaryBytes == 0, role)
+		assert.Equal(t, isStandby, loop.loop.Method == act.KeepSegments, role)
+		assert.Equal(t, !isStandby, loop.loop.Compare.Repair, role)
+		assert.Equal(t, isStandby, loop.loop.Settings.TemporaryBytes == 0, role)
 	}
+}
+
+func TestAPrimaryKeepsReportingToItsStandby(t *testing.T) {
+	t.Parallel()
+	found := consistency.State{Differences: []consistency.Difference{{Shard: plan.ShardName{Collection: "c", Shard: 2}}}}
+	state := &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "state"}, Data: map[string]string{consistency.Key: found.String()},
+	}
+	declared, err := declaration.Parse([]byte("aliases: {a: {collection: c}}"))
+	require.NoError(t, err)
+	service := applications{
+		tendOptions: &tendOptions{roleFlags: roleFlags{role: "primary"}}, declared: declared,
+		client: kube.New(fake.NewSimpleClientset(state), kube.Names{Namespace: "n", State: "state"}),
+	}.writeGate()
+	assert.False(t, service.Unused, "an unused service ends after its first pass")
+	gate, _ := service.Reconciler.(standby.WriteGate)
+	report, err := gate.Report(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, standby.Report{Declarations: declared.Digests(), Differing: []string{"c/2"}}, report)
 }

@@ -29,6 +29,8 @@ type File struct {
 type Section[T any] struct {
 	Valid   map[string]T
 	Invalid map[string]error
+	// written has all declarations as the file has them, without nulls.
+	written map[string]any
 }
 
 // Names returns the names of the valid declarations, sorted.
@@ -131,7 +133,7 @@ func Parse(text []byte) (File, error) {
 }
 
 func section[T interface{ validate(name string) error }](path string, entries map[string]any, check shape) Section[T] {
-	s := Section[T]{Valid: map[string]T{}, Invalid: map[string]error{}}
+	s := Section[T]{Valid: map[string]T{}, Invalid: map[string]error{}, written: entries}
 	dropNulls(entries)
 	for name, entry := range entries {
 		var one T
