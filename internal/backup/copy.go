@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // copyShard stores a snapshot of a shard. After a failure it prefers another replica. It returns only errors that concern
@@ -74,6 +75,13 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 	if len(replicas.Active) == 0 {
 		return errors.New("no peer that answers has an Active replica: see shepherd status")
 	}
+	var copied marks.Revision
+	if task.source.followed {
+		copied, err = t.keepNewestCopies(ctx, task, replicas.Active)
+		if err != nil {
+			return err
+		}
+	}
 	from, err := t.choose(ctx, task, replicas, tried, &snapshot)
 	if err != nil {
 		return err
@@ -91,6 +99,16 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 			return err
 		}
 	}
+	if task.source.followed {
+		if err := t.dateCopy(ctx, task, copied, &snapshot); err != nil {
+			return err
+		}
+	}
+	return t.noteCopied(ctx, task, snapshot)
+}
+
+// noteCopied makes a snapshot a part of the backup.
+func (t *taker) noteCopied(ctx context.Context, task task, snapshot catalog.Snapshot) error {
 	snapshot.Ended = time.Now().UTC()
 	if err := t.Catalog.NoteProgress(ctx, t.summary.ID, task.name, snapshot); err != nil {
 		return err

@@ -201,6 +201,9 @@ func (s source) objectName(shard catalog.Shard, format fmt.Stringer, process str
 	parts := []any{s.Name, cmp.Or(s.uuid, process), shard.Key}
 	parts = append(parts, collectionconfig.SnapshotLayout(s.Config)...)
 	parts = append(parts, format.String())
+	if s.followed {
+		parts = append(parts, marks.Follow)
+	}
 	text, _ := json.Marshal(parts) // all came from JSON
 	sum := sha256.Sum256(text)
 	return fmt.Sprintf("%s-%d", hex.EncodeToString(sum[:8]), shard.ID)

@@ -29,10 +29,13 @@ func (j Job) candidates(ctx context.Context, o RestoreOptions) (catalog.Backups,
 // fitting returns the backups of the wanted time and cluster, or an error if there is none.
 func (o RestoreOptions) fitting(list catalog.Backups) (catalog.Backups, error) {
 	fitting := slices.DeleteFunc(slices.Clone(list), func(b catalog.Backup) bool {
-		// A backup with an invalid manifest has only a start.
-		tooLate := !o.At.IsZero() && cmp.Or(b.Ended, b.Started).After(o.At)
+		tooLate := !o.At.IsZero() && b.LastWrite().After(o.At)
 		ofAnother := o.Cluster != "" && b.Cluster != o.Cluster
 		return tooLate || ofAnother
+	})
+	// A standby that no longer follows goes on taking backups, which must not pass for the newest.
+	slices.SortStableFunc(fitting, func(a, b catalog.Backup) int {
+		return cmp.Or(a.RecoveryPoint(), a.Started).Compare(cmp.Or(b.RecoveryPoint(), b.Started))
 	})
 	switch {
 	case len(fitting) > 0:

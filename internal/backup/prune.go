@@ -90,6 +90,7 @@ func (o PruneOptions) inventory(ctx context.Context, c catalog.Catalog) (invento
 		in.backups = append(in.backups, retention.Backup{
 			ID:       string(b.ID),
 			At:       b.Started,
+			Copied:   copiedAt(b),
 			Points:   b.Points,
 			Problem:  b.Problem(),
 			Verified: b.Fingerprinted,
@@ -100,4 +101,11 @@ func (o PruneOptions) inventory(ctx context.Context, c catalog.Catalog) (invento
 		})
 	}
 	return in, nil
+}
+
+func copiedAt(b catalog.Backup) *time.Time {
+	if !b.Standby.Copy {
+		return nil
+	}
+	return &b.Standby.From
 }

@@ -25,7 +25,7 @@ func TestTheBackupOfAStandbyRestoresOrdinaryCollections(t *testing.T) {
 		Peers: 1, Versions: []string{version}, Log: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(t, follower.Cycle(t.Context()))
-	f.works(t, "backup", copied.flag)
+	assert.Contains(t, f.works(t, "backup", copied.flag), "it is of a standby, and has the primary's writes up to 20")
 	require.NoError(t, follower.Cycle(t.Context()), "a backup is no write")
 	primary.empty(t)
 	f.works(t, "restore", primary.flag)

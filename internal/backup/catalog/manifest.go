@@ -56,10 +56,17 @@ type Summary struct {
 	// shards that may hold some all the same.
 	DeletesChecked bool `json:"deletesChecked,omitempty"`
 	Suspect        int  `json:"suspectShards,omitempty"`
+	// Standby is set if any shard is a standby's copy. Its times then hold in place of Started and Ended.
+	Standby Standby `json:"standby,omitzero"`
 }
 
-// Caveat returns a sentence if the backup may hold deleted points, or "".
+// Caveat returns a sentence if the backup is of a standby or may hold deleted points, or "".
 func (s Summary) Caveat() string {
+	caveats := slices.DeleteFunc([]string{s.Standby.caveat(), s.deletesCaveat()}, func(c string) bool { return c == "" })
+	return strings.Join(caveats, "; ")
+}
+
+func (s Summary) deletesCaveat() string {
 	switch {
 	case s.Suspect > 0:
 		return fmt.Sprintf("%d of its shards may hold deleted points", s.Suspect)
@@ -75,6 +82,7 @@ func (s Summary) WithTotals(contents Contents) Summary {
 	s.Collections = len(contents.Collections)
 	s.Failed = len(contents.Failed)
 	s.DeletesChecked = true
+	s.Standby = standbyOf(contents)
 	for _, collection := range contents.Collections {
 		for _, shard := range collection.Shards {
 			s.add(shard)
@@ -166,6 +174,8 @@ type Snapshot struct {
 	// DeletesChecked is as in Summary. Suspect says why the snapshot may hold deleted points all the same.
 	DeletesChecked bool   `json:"deletesChecked,omitempty"`
 	Suspect        string `json:"suspect,omitempty"`
+	// Standby is set if the replica is a standby's copy.
+	Standby Standby `json:"standby,omitzero"`
 }
 
 // Objects returns all objects of the snapshot.

@@ -37,6 +37,8 @@ type Backup struct {
 	Partial bool
 	// Cluster is its source; empty if that is not known.
 	Cluster string
+	// Copied is set for a backup of a standby. It is the time of its copy, which is zero if it is unknown.
+	Copied *time.Time
 }
 
 // Doubt is the reason for which nothing expires.
@@ -146,6 +148,9 @@ func (p Policy) doubt(backups []Backup, now time.Time, skew time.Duration) *Doub
 		return &Doubt{"clock", fmt.Sprintf("%s is from the future; set the clocks, and delete it if its time is wrong", newest.ID)}
 	case age > p.StaleAfter:
 		return &Doubt{"stale", fmt.Sprintf("the newest backup, %s, is %s old; take a new one", newest.ID, age.Round(time.Minute))}
+	case newest.Copied != nil && now.Sub(*newest.Copied) > p.StaleAfter:
+		return &Doubt{"stale", "the newest backup, " + newest.ID + ", is of a standby whose copy is too old or of an " +
+			"unknown time; see shepherd standby status, and take a new one"}
 	case newest.Problem != "":
 		return &Doubt{"damaged", fmt.Sprintf("the newest backup, %s, has a problem (%s); take a new one", newest.ID, newest.Problem)}
 	}

@@ -121,13 +121,13 @@ func (l backupList) Text() string {
 		if b.Caveat() != "" {
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", b.ID, age(b.Started), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", b.ID, age(b.RecoveryPoint()), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"))
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()
 }
 
-// caveat returns the end of a sentence about a backup that may hold deleted points, or "".
+// caveat returns the end of a sentence about a backup that has one, or "".
 func caveat(s catalog.Summary) string {
 	if s.Caveat() == "" {
 		return ""
@@ -140,4 +140,9 @@ func withNotes(result string, notes []string) string {
 	return strings.Map(visible, strings.Join(append([]string{result}, notes...), "; "))
 }
 
-func age(since time.Time) string { return humanduration.HumanDuration(time.Since(since)) }
+func age(since time.Time) string {
+	if since.IsZero() {
+		return "unknown"
+	}
+	return humanduration.HumanDuration(time.Since(since))
+}

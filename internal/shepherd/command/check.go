@@ -106,10 +106,10 @@ func (o *checkOptions) lastVerified(ctx context.Context, s *session) statusscree
 		f.Text = err.Error()
 	case !found:
 		f.Text = fmt.Sprintf("none of the %d backups is verified", len(list))
-	case time.Since(b.Started) > o.rpo:
-		f.Text = fmt.Sprintf("the last verified backup is %s, %s old, which exceeds backup.rpo: take and verify a new one", b.ID, age(b.Started))
+	case time.Since(b.RecoveryPoint()) > o.rpo:
+		f.Text = fmt.Sprintf("the last verified backup is %s, %s old, which exceeds backup.rpo: take and verify a new one", b.ID, age(b.RecoveryPoint()))
 	default:
-		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.Started))
+		f.Result, f.Text = statusscreen.Fine, fmt.Sprintf("the last verified backup is %s, %s old", b.ID, age(b.RecoveryPoint()))
 	}
 	return f
 }

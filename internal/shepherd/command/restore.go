@@ -26,7 +26,7 @@ func (o *restoreOptions) addFlags(f *flags) {
 	f.include(&o.backupJobFlags, &o.copyFlags, &o.identityFlags)
 	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
 	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
-	f.StringVar(&o.at, "at", "", "take the newest backup that ended before this time, such as 2026-12-24T08:00:00Z")
+	f.StringVar(&o.at, "at", "", "take the newest backup that has no write from after this time, such as 2026-12-24T08:00:00Z")
 	f.StringSliceVar(&o.config.Collections, "collections", nil, "collections to restore (default: all)")
 	f.StringSliceVar((*[]string)(&o.config.Exclude), "exclude", nil, "collections to skip; * matches any text")
 	f.StringVar(&o.config.As, "as", "", "new name of the collection; * stands for the old one, as in *-restored")

@@ -29,8 +29,8 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 		progress:  gauge("shepherd_backup_progress_ratio", "Share of the shards that a running backup or restore has copied.", "operation"),
 		count:     gauge("shepherd_backups", "Complete backups in the store."),
 		damaged:   gauge("shepherd_backups_damaged", "Backups that lack objects, or have failed their verification."),
-		newest:    gauge("shepherd_backup_newest_timestamp_seconds", "Start of the newest backup that is neither damaged nor partial; 0 if there is none."),
-		verified:  gauge("shepherd_backup_verified_timestamp_seconds", "Start of the newest verified backup; 0 if there is none."),
+		newest:    gauge("shepherd_backup_newest_timestamp_seconds", "Start of the newest backup that is neither damaged nor partial, or on a standby the time of its copy; 0 if there is none."),
+		verified:  gauge("shepherd_backup_verified_timestamp_seconds", "Start of the newest verified backup, or on a standby the time of its copy; 0 if there is none."),
 		points:    gauge("shepherd_backup_points", "Points in the newest backup."),
 		suspect:   gauge("shepherd_backup_suspect_shards", "Shards of the newest backup that may hold deleted points."),
 		bytes:     gauge("shepherd_backup_stored_bytes", "Size of all complete backups."),
@@ -75,8 +75,8 @@ func (g metrics) show(list catalog.Backups) {
 	g.bytes.WithLabelValues().Set(float64(stored))
 	g.points.WithLabelValues().Set(float64(newest.Points))
 	g.suspect.WithLabelValues().Set(float64(newest.Suspect))
-	g.newest.WithLabelValues().Set(float64(max(0, newest.Started.Unix())))
-	g.verified.WithLabelValues().Set(float64(max(0, verified.Started.Unix())))
+	g.newest.WithLabelValues().Set(float64(max(0, newest.RecoveryPoint().Unix())))
+	g.verified.WithLabelValues().Set(float64(max(0, verified.RecoveryPoint().Unix())))
 	g.failed.WithLabelValues("verify").Set(one(anyTried && !tried.Verified()))
 	if found {
 		g.restore.WithLabelValues().Set(verified.Verification.Seconds)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/assert"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
@@ -33,4 +34,15 @@ func TestARestoreRunsUntilItsJobFallsSilent(t *testing.T) {
 		time.Sleep(silentFor + time.Minute)
 		assert.False(t, m.Running(Restore))
 	})
+}
+
+func TestABackupOfAStandbyIsAsOldAsItsCopy(t *testing.T) {
+	t.Parallel()
+	b := catalog.Backup{Verification: &catalog.Verification{}}
+	b.Started = time.Now()
+	b.Standby = catalog.Standby{Copy: true, From: time.Unix(100, 0)}
+	gauges := newMetrics(prometheus.NewRegistry())
+	gauges.show(catalog.Backups{b})
+	assert.InDelta(t, 100, testutil.ToFloat64(gauges.newest), 0)
+	assert.InDelta(t, 100, testutil.ToFloat64(gauges.verified), 0)
 }
