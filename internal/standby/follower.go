@@ -52,8 +52,6 @@ type Follower struct {
 	shards     map[shardName]shardMemory
 	spotChecks map[string]spotCheck
 	pauseUntil time.Time
-	// uneven has the unevenCounts of the last cycle.
-	uneven replicaCounts
 }
 
 // New returns a follower that has sent no request yet.

@@ -115,15 +115,16 @@ func replicasDiffer(s shardName) objection {
 // replicaCounts has the numbers of points of the Active replicas of each shard.
 type replicaCounts map[shardName][]int
 
-// unevenCounts returns the counts of the shards whose replicas have different ones. It leaves out those with a replica
-// that is optimizing, whose count is an estimate.
+// unevenCounts returns the counts of the shards whose replicas have different ones. It leaves out a replica that is
+// optimizing or has queued writes.
 func unevenCounts(primary observation) replicaCounts {
 	uneven := replicaCounts{}
 	for _, s := range primary.lastingShards() {
 		var counts []int
 		for _, peer := range primary.active(s) {
-			if !primary.optimizing(peer, s) {
-				counts = append(counts, primary.shard(peer, s).Local.Points)
+			status := primary.shard(peer, s).Local
+			if !primary.optimizing(peer, s) && status.Queue.Length == 0 {
+				counts = append(counts, status.Points)
 			}
 		}
 		if len(counts) > 1 && slices.Min(counts) != slices.Max(counts) {
@@ -134,11 +135,11 @@ func unevenCounts(primary observation) replicaCounts {
 }
 
 // replicaObjections names the shards that are known to differ without a comparison: those that the primary's tend
-// reports, and those with the same uneven counts as one cycle before, which no running write explains.
-func replicaObjections(primary observation, report Report, before, now replicaCounts) []objection {
+// reports, and those with the same uneven counts in two observations, which no running write explains.
+func replicaObjections(primary observation, report Report, first, second replicaCounts) []objection {
 	var objections []objection
 	for _, s := range primary.lastingShards() {
-		staysUneven := now[s] != nil && slices.Equal(before[s], now[s])
+		staysUneven := first[s] != nil && slices.Equal(first[s], second[s])
 		if staysUneven || slices.Contains(report.Differing, s.argument()) {
 			objections = append(objections, replicasDiffer(s))
 		}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 )
 
@@ -20,10 +22,28 @@ func (c *cycle) review(ctx context.Context) (err error) {
 		collectionObjections(c.standby, c.primary),
 		declarationObjections(c.Declarations, c.report.Declarations),
 	)
-	before := c.uneven
-	c.uneven = unevenCounts(c.primary)
-	c.board.setObjections(slices.Concat(c.objections, replicaObjections(c.primary, c.report, before, c.uneven)))
+	first := unevenCounts(c.primary)
+	var second replicaCounts
+	if len(first) > 0 {
+		second = c.countAgain(ctx)
+	}
+	c.board.setObjections(slices.Concat(c.objections, replicaObjections(c.primary, c.report, first, second)))
 	return nil
+}
+
+// countAgainAfter is the time that a write gets to reach all replicas.
+const countAgainAfter = 2 * time.Second
+
+// countAgain returns nil after a failure, because a warning must not hold up the copies.
+func (c *cycle) countAgain(ctx context.Context) replicaCounts {
+	if wait.Sleep(ctx, countAgainAfter) != nil {
+		return nil
+	}
+	primary, err := observe(ctx, c.Primary)
+	if err != nil {
+		return nil
+	}
+	return unevenCounts(primary)
 }
 
 // compareReplicas compares the Active replicas of each shard of the primary. The standby has a copy of one of them, and

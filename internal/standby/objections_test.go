@@ -64,7 +64,6 @@ func TestOnlyItsOwnFlagOverridesAnObjection(t *testing.T) {
 		play(t, name, func(s *scene) {
 			c.arrange(s)
 			s.catchUp()
-			s.catchUp()
 			assert.Contains(s.t, s.warnings(), c.fact)
 
 			s.closeGate()
@@ -87,7 +86,6 @@ func TestAFailoverNamesTheLastKnownObjections(t *testing.T) {
 	for name, c := range objected {
 		play(t, name, func(s *scene) {
 			c.arrange(s)
-			s.catchUp()
 			s.catchUp()
 			s.from.Away[1] = true
 			require.Error(s.t, s.Cycle(s.t.Context()))
@@ -157,13 +155,25 @@ func TestAPlannedPromotionNeedsItsComparison(t *testing.T) {
 
 func TestAWriteOnItsWayIsNoDifference(t *testing.T) {
 	t.Parallel()
-	play(t, "", func(s *scene) {
-		for _, ids := range [][]int{{1, 2, 3, 4, 5}, {1, 2, 3, 4, 5, 6}} {
-			s.original().Replica(2).IDs = ids
+	for name, arrange := range map[string]func(*scene){
+		"it is queued":       func(s *scene) { s.original().Replica(1).Queued = 1 },
+		"an optimizer works": func(s *scene) { s.original().Replica(1).Status = "yellow" },
+		"it arrives": func(s *scene) {
+			began := time.Now()
+			s.from.On("/telemetry", func() {
+				if time.Since(began) >= countAgainAfter {
+					s.write()
+				}
+			})
+		},
+	} {
+		play(t, name, func(s *scene) {
+			s.original().Replica(2).IDs = []int{1, 2, 3, 4, 5}
+			arrange(s)
 			s.catchUp()
 			assert.Empty(s.t, s.warnings())
-		}
-	})
+		})
+	}
 }
 
 func TestOfWhichShardsTheContentsAreCompared(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -43,8 +44,9 @@ func TestTheLastCopyStays(t *testing.T) {
 	p.catchUp(t, "c")
 }
 
-// TestASwitchFromDifferingReplicas: Given an Active replica that has missed an update of payloads; When a switch is planned; Then it is
-// refused until the replica is repaired, with only the requests that the primary's proxy passes.
+// TestASwitchFromDifferingReplicas: Given an Active replica that has missed an update of payloads, and another
+// retention; When a switch is planned; Then it is refused until both are mended, with only the requests that the
+// primary's proxy passes.
 func TestASwitchFromDifferingReplicas(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
@@ -62,11 +64,21 @@ func TestASwitchFromDifferingReplicas(t *testing.T) {
 		return direct.RoundTrip(r)
 	})
 	require.NoError(t, p.Cycle(ctx))
-	require.NoError(t, p.from.api.SetMetadata(ctx, "shepherd-standby-fenced-v1", "true"))
 
+	p.Declarations = standby.Declarations{"collections": {"c.retention": "short"}}
+	gate := standby.WriteGate{
+		Cluster: clusterclient.Cluster{Seeds: []*clusterapi.Client{p.from.api, client(p.from.Servers[1])}},
+		Closed:  func(context.Context) (bool, error) { return true, nil },
+		Report: func(context.Context) (standby.Report, error) {
+			return standby.Report{Declarations: standby.Declarations{"collections": {"c.retention": "long"}}}, nil
+		},
+	}
+	must(gate.Reconcile(ctx))(t)
 	_, err := p.Promote(ctx, standby.Promotion{}, logTo(t))
 	require.ErrorContains(t, err, "replicas of shard c/0 differ")
+	require.ErrorContains(t, err, "declarations differ in collections.c.retention")
 	p.from.write(t, "c", 100, 60)
+	p.Declarations["collections"]["c.retention"] = "long"
 	p.promote(t, false)
 	p.requireEqual(t, "c")
 }
