@@ -144,7 +144,7 @@ func (c *cycle) copyShard(ctx context.Context, s shardName) (record, error) {
 	return next, nil
 }
 
-// refreshRecord stores the record of an unchanged shard from time to time. A failure only leaves the stored times older.
+// refreshRecord stores the record of an unchanged shard from time to time. After a failure, its times stay older.
 func (c *cycle) refreshRecord(ctx context.Context, s shardName, copies replicas, confirmed record) {
 	stored := marks.RecordOf(c.standby.config(s.collection), s.id)
 	if c.final || !outdated(stored.Is, confirmed.Is, c.Interval) {

@@ -18,8 +18,8 @@ import (
 // strictly has limits below the sizes of the follower's samples and pages.
 const strictly = `"strict_mode_config": {"enabled": true, "max_query_limit": 100, "condition_max_size": 40}`
 
-// TestTheLastCopyStays: Given a shard that was loaded in one request; When an empty one replaces it, and clients write more requests
-// and more points; Then the standby keeps its copy. Deletes of most points are copied.
+// TestTheLastCopyStays: Given a shard that was loaded in one request; When an empty one replaces it, and clients write
+// more requests and more points; Then the standby keeps its copy. Deletes of most points are copied.
 func TestTheLastCopyStays(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, p := t.Context(), follow(t, startRegion(t, 1), startRegion(t, 1))
