@@ -52,10 +52,10 @@ func (d Difference) Rebuilds() bool {
 // that were deleted during the optimization (qdrant#10364).
 func (d Difference) RecreatesOptimizers() bool { return !d.in("metadata", "strict_mode_config") }
 
-// CompareDeclared returns the declared fields in which a reported configuration differs.
+// CompareDeclared returns the declared fields in which a reported configuration differs. Defaults and synonyms are equal.
 func CompareDeclared(reported, declared object) []Difference {
-	have := asDeclared(reported)
-	differences := diff(have, withVectorNames(declared), nil)
+	have, want := asDeclared(reported), canonical(declared)
+	differences := diff(effective(have, want), map[string]any(want), nil)
 	for i, d := range differences {
 		ofVector := d.in("vectors", "sparse_vectors") && len(d.path) > 1
 		differences[i].newVector = ofVector && get(have, d.path[:2]) == nil
@@ -65,9 +65,9 @@ func CompareDeclared(reported, declared object) []Difference {
 
 // DeclaredUpdate returns the request that removes the differences which CompareDeclared finds.
 func DeclaredUpdate(reported, declared object) object {
-	have, want := asDeclared(reported), withVectorNames(declared)
+	have, want := asDeclared(reported), map[string]any(canonical(declared))
 	request := object{}
-	for _, d := range diff(have, want, nil) {
+	for _, d := range CompareDeclared(reported, declared) {
 		path := replacedWhole(d.path)
 		value := overlay(get(have, path), get(want, path))
 		if d.in("replication_factor", "write_consistency_factor", "on_disk_payload", "payload") {
@@ -78,6 +78,29 @@ func DeclaredUpdate(reported, declared object) object {
 	return request
 }
 
+// DeclaredCreation returns the request that creates a declared collection. It cannot say Disabled, so the collection gets
+// the server's default quantization, and needs an update.
+func DeclaredCreation(declared object) object {
+	return mapQuantization(declared, func(fields object) { delete(fields, "quantization_config") })
+}
+
+// CheckQuantizationOff returns an error if a vector is declared without quantization, but has that of its collection.
+func CheckQuantizationOff(reported, declared object) error {
+	want := canonical(declared)
+	ofCollection := overlayObject(reported, want)["quantization_config"]
+	if ofCollection == nil || ofCollection == QuantizationOff {
+		return nil
+	}
+	vectors := want.Child("vectors")
+	for _, name := range slices.Sorted(maps.Keys(vectors)) {
+		if vectors.Child(name)["quantization_config"] == QuantizationOff {
+			return fmt.Errorf("vector %q has the quantization of the collection when its own is Disabled; "+
+				"set config.quantization_config to Disabled, and declare a method for the vectors that need one", name)
+		}
+	}
+	return nil
+}
+
 // DeclaresVectors reports whether a declaration says which vectors a new collection has, even if that is none.
 func DeclaresVectors(declared object) bool {
 	return declared["vectors"] != nil || declared["sparse_vectors"] != nil
@@ -85,7 +108,8 @@ func DeclaresVectors(declared object) bool {
 
 // CompareIndex returns the declared parameters in which the payload index of a field differs.
 func CompareIndex(field string, reported, declared any) []Difference {
-	return diff(Index(reported), Index(declared), []string{"indexes", field})
+	want := canonicalIndex(Index(declared))
+	return diff(effectiveIndex(Index(reported), want), want, []string{"indexes", field})
 }
 
 // IndexRequest returns the parameters that create a declared payload index. The server replaces an index whole, so they
@@ -96,14 +120,6 @@ func IndexRequest(reported, declared any) map[string]any {
 		return want
 	}
 	return Index(overlay(have, want))
-}
-
-// omittedDefaults are the values that the server does not report.
-var omittedDefaults = map[string]any{
-	"sharding_method":          "auto",
-	"max_optimization_threads": "auto",
-	"datatype":                 "float32",
-	"modifier":                 "none",
 }
 
 // diff compares the declared fields only.
@@ -133,26 +149,10 @@ func emptyObjectCounts(path []string) bool {
 }
 
 func diffValue(have, want any, path []string) []Difference {
-	if have == nil && len(path) > 0 {
-		have = omittedDefaults[path[len(path)-1]]
-	}
-	if slices.Contains(path, "stopwords") {
-		have, want = asSet(have), asSet(want)
-	}
 	if reflect.DeepEqual(asFloat(have), asFloat(want)) {
 		return nil
 	}
 	return []Difference{{path: path, have: have, want: want}}
-}
-
-// asSet ignores the order of a list, which the server sorts.
-func asSet(value any) any {
-	list, isList := value.([]any)
-	if !isList {
-		return value
-	}
-	byText := func(a, b any) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
-	return slices.SortedFunc(slices.Values(list), byText)
 }
 
 // asFloat makes 1 and 1.0 equal.
@@ -170,6 +170,31 @@ func asDeclared(reported object) map[string]any {
 	flat := with(reported, requestedOptimizers, reported[reportedOptimizers])
 	maps.Copy(flat, reported.Child("params"))
 	return withVectorNames(flat)
+}
+
+// canonical returns a declaration in which every vector has a name, and no quantization is spelled Disabled.
+func canonical(declared object) object {
+	return withVectorNames(mapQuantization(declared, func(fields object) { fields["quantization_config"] = QuantizationOff }))
+}
+
+// mapQuantization returns a copy of a declaration, after calling a function with the collection and with each vector that
+// is declared without quantization: by Disabled, or by a map without a method.
+func mapQuantization(declared object, off func(fields object)) map[string]any {
+	visit := func(original object) map[string]any {
+		fields := withDefaults(original, nil)
+		methods, isMap := fields["quantization_config"].(map[string]any)
+		if fields["quantization_config"] == QuantizationOff || isMap && len(methods) == 0 {
+			off(fields)
+		}
+		return fields
+	}
+	config, vectors := visit(declared), declared.Child("vectors")
+	if DeclaresUnnamed(declared["vectors"]) {
+		config["vectors"] = visit(vectors)
+	} else if vectors != nil {
+		config["vectors"] = eachVector(declared, nil, "vectors", func(vector, _ object) map[string]any { return visit(vector) })
+	}
+	return config
 }
 
 // withVectorNames gives an unnamed vector the name "", as an update does.
@@ -220,5 +245,11 @@ func overlay(have, want any) any {
 	for key, value := range wanted {
 		merged[key] = overlay(had[key], value)
 	}
+	return merged
+}
+
+// overlayObject is overlay for two objects.
+func overlayObject(have, want object) object {
+	merged, _ := overlay(map[string]any(have), map[string]any(want)).(map[string]any)
 	return merged
 }

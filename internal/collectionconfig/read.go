@@ -40,6 +40,9 @@ func ShardNumber(config object) int { return atLeastOne(config, "shard_number") 
 // ReplicationFactor returns the number of replicas that each shard should have.
 func ReplicationFactor(config object) int { return atLeastOne(config, "replication_factor") }
 
+// WriteConsistencyFactor returns the number of replicas that must acknowledge a write.
+func WriteConsistencyFactor(config object) int { return atLeastOne(config, "write_consistency_factor") }
+
 func atLeastOne(config object, param string) int {
 	return max(1, Number(config.Child("params")[param]))
 }

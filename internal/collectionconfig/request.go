@@ -34,7 +34,7 @@ func Correction(want, created object) object {
 		request["params"] = params
 	}
 	if dropsQuantization(created, want) {
-		request["quantization_config"] = quantizationOff
+		request["quantization_config"] = QuantizationOff
 	}
 	return request
 }
@@ -51,8 +51,8 @@ func Completion(config object) object {
 	return request
 }
 
-// quantizationOff removes the quantization in an update, where null would keep it.
-const quantizationOff = "Disabled"
+// QuantizationOff removes the quantization in an update, where null would keep it.
+const QuantizationOff = "Disabled"
 
 func dropsQuantization(have, want object) bool {
 	return have["quantization_config"] != nil && want["quantization_config"] == nil
@@ -60,7 +60,7 @@ func dropsQuantization(have, want object) bool {
 
 func quantizationUpdate(have, want object) any {
 	if dropsQuantization(have, want) {
-		return quantizationOff
+		return QuantizationOff
 	}
 	return want["quantization_config"]
 }

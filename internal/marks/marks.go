@@ -42,6 +42,13 @@ const (
 	Adopt = "shepherd-adopt"
 )
 
+// AdoptDeclarations is in the metadata of a cluster from a promotion until tend has adopted its collections and aliases.
+const AdoptDeclarations = "shepherd-adopt-declarations-v1"
+
+// AliasKey returns the key in the metadata of a collection which says that an alias has existed while it was declared for
+// this collection. The value is the name of the collection, so that the key means nothing in a copy with another name.
+func AliasKey(alias string) string { return "shepherd-alias-v1-" + alias }
+
 // RecordKey returns the key of the follower's record of a shard. There is none before the first copy.
 func RecordKey(id clusterapi.ShardID) string { return fmt.Sprintf("%s-%d", Follow, id) }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // Promote turns the copies into ordinary collections, and returns the recovery point of each. Without force, it first
@@ -114,6 +116,9 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 	}
 	points, err := p.settleAll(ctx, standby)
 	if err != nil {
+		return err
+	}
+	if err := standby.Leader.SetMetadata(ctx, marks.AdoptDeclarations, "true"); err != nil {
 		return err
 	}
 	if err := p.setPhase(ctx, standby, Promoting); err != nil {

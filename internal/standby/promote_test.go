@@ -29,6 +29,7 @@ func (s *scene) requirePromoted() {
 	s.t.Helper()
 	require.Equal(s.t, "Promoted", s.to.Metadata[phaseKey])
 	require.Empty(s.t, s.copied().Metadata())
+	require.Equal(s.t, "true", s.to.Metadata["shepherd-adopt-declarations-v1"])
 }
 
 func TestPromotions(t *testing.T) {

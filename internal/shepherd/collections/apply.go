@@ -8,6 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
 )
@@ -22,6 +23,10 @@ type Applier struct {
 	Peers func(ctx context.Context) (clusterclient.Peers, error)
 	// Store remembers which collections have existed. Without it, every missing collection is created.
 	Store periodic.Store
+	// Paired is true if a promotion may have to be acknowledged even though nothing is declared.
+	Paired bool
+	// Recreate has the aliases that are created even though they have existed.
+	Recreate []string
 	// DryRun only reports the changes.
 	DryRun bool
 	// Report receives each change.
@@ -31,14 +36,18 @@ type Applier struct {
 	ignored map[string]bool
 }
 
-// Reconcile applies all declarations once. The error is ErrBusy if all that remains is to wait.
+// Reconcile applies all declarations once. The error is ErrBusy if all that remains is to wait. Some problems are a
+// Warning.
 func (a *Applier) Reconcile(ctx context.Context) (problems []error, err error) {
-	if a.File.Collections.Empty() && a.File.Aliases.Empty() {
+	if a.File.Collections.Empty() && a.File.Aliases.Empty() && !a.Paired {
 		return nil, a.forgetAll(ctx)
 	}
 	problems = append(a.File.Collections.Errors(), a.File.Aliases.Errors()...)
 	peers, err := a.Peers(ctx)
 	if err != nil {
+		return problems, err
+	}
+	if err := a.adopt(ctx, peers.First()); err != nil {
 		return problems, err
 	}
 	existing, err := peers.First().Collections(ctx)
@@ -52,7 +61,7 @@ func (a *Applier) Reconcile(ctx context.Context) (problems []error, err error) {
 	var busy error
 	for _, name := range a.File.Collections.Names() {
 		if slices.Contains(existing, name) {
-			err = a.update(ctx, peers, name)
+			err = a.update(ctx, peers, name, false)
 		} else {
 			err = a.create(ctx, peers, name, slices.Contains(seen, name))
 			if err == nil {
@@ -65,6 +74,7 @@ func (a *Applier) Reconcile(ctx context.Context) (problems []error, err error) {
 		case err != nil:
 			problems = append(problems, fmt.Errorf("collections.%s: %w", name, err))
 		}
+		problems = append(problems, a.factorWarnings(ctx, peers, name)...)
 	}
 	more, err := a.aliases(ctx, peers.First(), existing)
 	if err != nil {
@@ -78,7 +88,8 @@ func (a *Applier) create(ctx context.Context, peers clusterclient.Peers, name st
 	if err := mayCreate(want, hasExisted); err != nil {
 		return err
 	}
-	err := a.do("collection "+name+": create", func() error { return peers.First().CreateCollection(ctx, name, want.Config) })
+	request := collectionconfig.DeclaredCreation(want.Config)
+	err := a.do("collection "+name+": create", func() error { return peers.First().CreateCollection(ctx, name, request) })
 	if err != nil {
 		return err
 	}
@@ -87,7 +98,7 @@ func (a *Applier) create(ctx context.Context, peers clusterclient.Peers, name st
 	}
 	// The indexes are created even if the memory cannot be written.
 	_, memoryErr := a.rememberCollections(ctx, name)
-	if err := a.update(ctx, peers, name); err != nil {
+	if err := a.update(ctx, peers, name, true); err != nil {
 		return err
 	}
 	return memoryErr
@@ -104,17 +115,19 @@ func (a *Applier) do(text string, request func() error) error {
 	return nil
 }
 
-func (a *Applier) pending(ctx context.Context, peer *clusterapi.Client, name string) ([]change, error) {
+func pending(ctx context.Context, peer *clusterapi.Client, name string, want declaration.Collection) ([]change, error) {
 	live, err := peer.Definition(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return plan(a.File.Collections.Valid[name], live)
+	return plan(want, live)
 }
 
-// update makes the changes of one collection, and reads them back.
-func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name string) error {
-	changes, err := a.pending(ctx, peers.First(), name)
+// update makes the changes of one collection, and reads them back. A new collection has nothing to rebuild or to optimize.
+func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name string, isNew bool) error {
+	want := a.File.Collections.Valid[name]
+	want.AllowRebuild = want.AllowRebuild || isNew
+	changes, err := pending(ctx, peers.First(), name, want)
 	if err != nil {
 		return err
 	}
@@ -126,6 +139,7 @@ func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name st
 		if a.ignored[describe(c)] {
 			continue
 		}
+		c.recreatesOptimizers = c.recreatesOptimizers && !isNew
 		if err := a.do(describe(c), func() error { return send(ctx, peers, name, c) }); err != nil {
 			return err
 		}
@@ -133,7 +147,7 @@ func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name st
 	if a.DryRun {
 		return nil
 	}
-	left, err := a.pending(ctx, peers.First(), name)
+	left, err := pending(ctx, peers.First(), name, want)
 	if err != nil {
 		return err
 	}
@@ -156,6 +170,9 @@ func send(ctx context.Context, peers clusterclient.Peers, name string, c change)
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 	}
+	if c.vector != "" {
+		return peers.First().CreateVector(ctx, name, c.vector, c.body)
+	}
 	return peers.First().UpdateCollection(ctx, name, c.body)
 }
 
@@ -170,34 +187,4 @@ func checkNotOptimizing(ctx context.Context, peers clusterclient.Peers, name str
 		}
 		return nil
 	})
-}
-
-// aliases sends one request for each alias: the server stops a list at its first error.
-func (a *Applier) aliases(ctx context.Context, peer *clusterapi.Client, existing []string) (problems []error, err error) {
-	live, err := peer.Aliases(ctx)
-	if err != nil {
-		return nil, err
-	}
-	seen, err := a.rememberAliases(ctx, live)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range a.File.Aliases.Names() {
-		want := a.File.Aliases.Valid[name]
-		point, err := aliasFacts{
-			want:          want,
-			current:       live[name],
-			wasAsDeclared: slices.Contains(seen, name+"/"+want.Collection),
-			targetExists:  slices.Contains(existing, want.Collection),
-		}.mustPoint()
-		if point {
-			err = a.do("alias "+name+": point to "+want.Collection, func() error {
-				return peer.SetAliases(ctx, map[string]string{name: want.Collection})
-			})
-		}
-		if err != nil {
-			problems = append(problems, fmt.Errorf("aliases.%s: %w", name, err))
-		}
-	}
-	return problems, nil
 }

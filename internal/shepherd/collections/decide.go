@@ -21,17 +21,22 @@ func mayCreate(want declaration.Collection, hasExisted bool) error {
 		return errors.New("the collection does not exist, and config.vectors is missing; " +
 			"declare its size and distance, or {} for no vectors")
 	}
-	return nil
+	return want.CheckSettings()
 }
 
 // aliasFacts are all that the decision about an alias depends on.
 type aliasFacts struct {
+	name string
 	want declaration.Alias
 	// current is the collection that the alias points to; "" if there is no such alias.
 	current string
-	// wasAsDeclared is true if the alias has pointed to the declared collection before.
+	// wasAsDeclared is true if the alias has pointed to the declared collection before, or was adopted.
 	wasAsDeclared bool
-	targetExists  bool
+	// hasExisted is true if the cluster has a trace of the alias.
+	hasExisted   bool
+	targetExists bool
+	// recreate is true if an operator has asked for the alias although it has existed.
+	recreate bool
 }
 
 // mustPoint reports whether the alias is pointed to its declared collection now.
@@ -46,6 +51,12 @@ func (f aliasFacts) mustPoint() (bool, error) {
 			"or move it back with shepherd apply", f.current)
 	case !f.targetExists:
 		return false, fmt.Errorf("collection %s does not exist; declare or create it", f.want.Collection)
+	case f.isGone() && !f.recreate:
+		// An alias is deleted with its collection, which may have been a newer one than the declared.
+		return false, fmt.Errorf("it has existed and is gone, and %s may be outdated; restore the collection that it "+
+			"pointed to, or create it with vector promote or shepherd apply --recreate-alias %s", f.want.Collection, f.name)
 	}
 	return true, nil
 }
+
+func (f aliasFacts) isGone() bool { return f.current == "" && (f.wasAsDeclared || f.hasExisted) }

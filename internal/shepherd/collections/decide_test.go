@@ -25,7 +25,10 @@ func TestWhetherAnAliasIsPointed(t *testing.T) {
 	}{
 		"missing":             {aliasFacts{want: fixed, targetExists: true}, true, false},
 		"missing and movable": {aliasFacts{want: movable, targetExists: true}, true, false},
-		"missing again":       {aliasFacts{want: fixed, wasAsDeclared: true, targetExists: true}, true, false},
+		"gone":                {aliasFacts{want: fixed, wasAsDeclared: true, targetExists: true}, false, true},
+		"gone and movable":    {aliasFacts{want: movable, hasExisted: true, targetExists: true}, false, true},
+		"gone and asked for":  {aliasFacts{want: movable, hasExisted: true, targetExists: true, recreate: true}, true, false},
+		"declared again":      {aliasFacts{want: fixed, current: "d", hasExisted: true, targetExists: true}, true, false},
 		"as declared":         {aliasFacts{want: fixed, current: "c", targetExists: true}, false, false},
 		"declared anew":       {aliasFacts{want: fixed, current: "d", targetExists: true}, true, false},
 		"moved and movable":   {aliasFacts{want: movable, current: "d", targetExists: true}, false, false},
@@ -58,6 +61,10 @@ func TestWhatAPassChanges(t *testing.T) {
 	dry := func(s *scene) { s.dryRun = true }
 	optimizing := func(s *scene) { s.c.Replica(2).Status = "yellow" }
 	moved := func(s *scene) { s.Aliases["a"], s.memory["aliases.v1"] = "d", `["a/c"]` }
+	quantized := func(s *scene) { s.c.Config["quantization_config"] = map[string]any{"binary": map[string]any{}} }
+	marked := func(name string) func(*scene) { return func(s *scene) { s.c.Metadata()["shepherd-alias-v1-a"] = name } }
+	config := func(fields string) string { return "collections: {c: {config: {" + fields + "}}}" }
+	sparse := config("sparse_vectors: {s: {}}")
 	failing := func(pattern string) func(*scene) { return func(s *scene) { s.Fail(pattern, 0) } }
 	for name, c := range map[string]struct {
 		arrange             func(*scene)
@@ -81,6 +88,16 @@ func TestWhatAPassChanges(t *testing.T) {
 		"no description":       {failing("^GET /collections/c "), graph, "", "503"},
 		"no peers":             {failing("^GET /cluster "), graph, "", "503"},
 
+		"a new vector":             {nothing, sparse, "PUT /collections/c/vectors/s", "has ignored"},
+		"optimizing, a vector":     {optimizing, sparse, "", "is optimizing"},
+		"a vector that rebuilds":   {nothing, config("vectors: {b: {size: 1, distance: Dot, on_disk: true}}"), "", "allowRebuild"},
+		"quantization stays":       {quantized, config("quantization_config: Disabled"), "", "allowRebuild"},
+		"inherited quantization":   {quantized, config("vectors: {quantization_config: Disabled}"), "", "quantization of the collection"},
+		"two methods":              {nothing, config("quantization_config: {binary: {}, turbo: {}}"), "", "only one method"},
+		"more replicas than peers": {dry, config("replication_factor: 3"), "", "the cluster has 2"},
+		"a high consistency":       {dry, config("write_consistency_factor: 2"), "", "the replication factor is 1"},
+		"fitting factors":          {dry, config("replication_factor: 2, write_consistency_factor: 2"), "", ""},
+
 		"a new collection":     {nothing, missing, "PUT /collections/d", ""},
 		"a dry creation":       {dry, missing, "", ""},
 		"no vectors":           {nothing, "collections: {d: {}}", "", "config.vectors is missing"},
@@ -88,7 +105,14 @@ func TestWhatAPassChanges(t *testing.T) {
 		"an unreadable memory": {func(s *scene) { s.memory["collections.v1"] = "{" }, missing, "", "collections.v1"},
 		"no list":              {failing("^GET /collections "), missing, "", "503"},
 
-		"a new alias":              {nothing, alias, "POST /collections/aliases", ""},
+		"a new alias":              {nothing, alias, "POST /collections/aliases, " + patch, ""},
+		"a gone alias":             {func(s *scene) { s.memory["aliases.v1"] = `["a/c"]` }, alias, "", "is gone"},
+		"gone, by its mark":        {marked("c"), alias, "", "is gone"},
+		"gone after a promotion":   {func(s *scene) { s.Aliases["a_previous"] = "c" }, "aliases: {a: {collection: c, movable: true}}", "", "is gone"},
+		"the mark of another":      {marked("original"), alias, "POST /collections/aliases, " + patch, ""},
+		"no mark is read":          {failing("^GET /collections/c "), alias, "", "503"},
+		"no mark on a standby":     {func(s *scene) { s.Aliases["a"], s.c.Metadata()[marks.Follow] = "c", "{}" }, alias, "", ""},
+		"a dry alias of a new one": {dry, "{" + missing + ", aliases: {a: {collection: d}}}", "", ""},
 		"a dry alias":              {dry, alias, "", ""},
 		"a moved alias":            {moved, alias, "", "was moved to d"},
 		"no aliases":               {func(s *scene) { moved(s); s.Fail("^GET /aliases", 0) }, alias, "", "503"},

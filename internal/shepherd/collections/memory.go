@@ -2,9 +2,12 @@ package collections
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
@@ -19,8 +22,44 @@ func (a *Applier) rememberAliases(ctx context.Context, live map[string]string) (
 	}
 	return a.remember(ctx, protocol.KeyAliases, pairs, func(pair string) bool {
 		name, collection, _ := strings.Cut(pair, "/")
-		return a.File.Aliases.Valid[name].Collection == collection
+		// A mistake in the declaration must not make tend forget the alias.
+		return a.File.Aliases.Valid[name].Collection == collection || a.File.Aliases.Invalid[name] != nil
 	})
+}
+
+// adopt takes over a cluster after its promotion. The other region has carried out the declarations, and its memory is not
+// here. So all of them count as carried out once, and what is missing or was moved is reported and left as it is.
+func (a *Applier) adopt(ctx context.Context, peer *clusterapi.Client) error {
+	if a.Store == nil || a.DryRun {
+		return nil
+	}
+	promoted, err := awaitsAdoption(ctx, peer)
+	if err != nil || !promoted {
+		return err
+	}
+	names := slices.AppendSeq(a.File.Collections.Names(), maps.Keys(a.File.Collections.Invalid))
+	if _, err := a.rememberCollections(ctx, names...); err != nil {
+		return err
+	}
+	declared := map[string]string{}
+	for name, alias := range a.File.Aliases.Valid {
+		declared[name] = alias.Collection
+	}
+	if _, err := a.rememberAliases(ctx, declared); err != nil {
+		return err
+	}
+	return a.do("adopt the collections and aliases of the promoted cluster", func() error {
+		return peer.DeleteMetadata(ctx, marks.AdoptDeclarations)
+	})
+}
+
+func awaitsAdoption(ctx context.Context, peer *clusterapi.Client) (bool, error) {
+	cluster, err := peer.Cluster(ctx)
+	if err != nil || !cluster.Enabled { // a single server has no metadata
+		return false, err
+	}
+	mark, err := peer.Metadata(ctx, marks.AdoptDeclarations)
+	return mark != "", err
 }
 
 // forgetAll empties the memory when nothing is declared, so that a later declaration starts anew.

@@ -16,9 +16,10 @@ import (
 // change is one request to the server.
 type change struct {
 	text string
-	// field names the payload index that body describes. Without it, body is an update of the collection.
-	field string
-	body  clusterapi.Object
+	// field or vector names the payload index or the new vector that body describes. Without both, body is an update of
+	// the collection.
+	field, vector string
+	body          clusterapi.Object
 	// recreatesOptimizers is true if the change brings deleted points back during an optimization (qdrant#10364).
 	recreatesOptimizers bool
 }
@@ -28,15 +29,30 @@ func plan(want declaration.Collection, live clusterapi.Definition) ([]change, er
 	if err := marks.CheckWritable(live.Config); err != nil {
 		return nil, err
 	}
+	if err := want.CheckSettings(); err != nil {
+		return nil, err
+	}
 	indexChanges, err := planIndexes(want, live.Indexes)
 	if err != nil {
 		return nil, err
 	}
-	updates, err := planUpdate(want, live.Config)
+	added, withVectors, err := collectionconfig.AddVectors(live.Config, want.Config)
 	if err != nil {
 		return nil, err
 	}
-	return append(indexChanges, updates...), nil
+	updates, err := planUpdate(want, withVectors)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(indexChanges, planVectors(added), updates), nil
+}
+
+func planVectors(added []collectionconfig.AddedVector) []change {
+	var changes []change
+	for _, v := range added {
+		changes = append(changes, change{text: "add the vector " + v.Name, vector: v.Name, body: v.Request, recreatesOptimizers: true})
+	}
+	return changes
 }
 
 func planIndexes(want declaration.Collection, live clusterapi.Object) ([]change, error) {
@@ -62,6 +78,9 @@ func planIndexes(want declaration.Collection, live clusterapi.Object) ([]change,
 
 // planUpdate returns one change for all settings that differ, or none.
 func planUpdate(want declaration.Collection, live clusterapi.Object) ([]change, error) {
+	if err := collectionconfig.CheckQuantizationOff(live, want.Config); err != nil {
+		return nil, err
+	}
 	differences := collectionconfig.CompareDeclared(live, want.Config)
 	if len(differences) == 0 {
 		return nil, nil

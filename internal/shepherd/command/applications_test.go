@@ -74,7 +74,7 @@ func TestApply(t *testing.T) {
 		for config, want := range map[string]string{
 			"vectors: {size: 5}":      "cannot change vectors.size from 384 to 5",
 			"shard_number: 7":         "cannot change shard_number",
-			"sparse_vectors: {s: {}}": "cannot change sparse_vectors.s",
+			"vectors: {b: {size: 5}}": "declare its size and distance to add it",
 			"hnsw_config: {m: 5}":     "set allowRebuild: true",
 			"hnsw: {m: 5}":            "config.hnsw: is no known key",
 		} {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -16,22 +17,44 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
-// fileFlags name a values file with declarations.
-type fileFlags struct{ file string }
+// fileFlags name the values files with declarations. They are the value of the flag, which may be repeated.
+type fileFlags struct {
+	paths []string
+	// file names all of them in a message.
+	file string
+}
 
 func (o *fileFlags) addFlags(f *flags) {
-	f.StringVarP(&o.file, "file", "f", "", "values file with collections, aliases, auth.tokens and slo; - is standard input")
+	f.VarP(o, "file", "f", "values file with collections, aliases, auth.tokens and slo; - is standard input; several are merged as by Helm")
 }
+
+func (o *fileFlags) Set(path string) error {
+	if path != "" {
+		o.paths = append(o.paths, path)
+	}
+	o.file = strings.Join(o.paths, " with ")
+	return nil
+}
+
+func (o *fileFlags) String() string { return o.file }
+
+func (o *fileFlags) Type() string { return "stringArray" }
 
 func (o *fileFlags) declarations(s *session) (file declaration.File, err error) {
 	if o.file == "" {
 		return file, commandline.Usage("name the values file with -f FILE")
 	}
-	text, err := s.readFile(o.file)
-	if err == nil {
-		file, err = declaration.Parse(text)
+	var merged []byte
+	for _, path := range o.paths {
+		text, err := s.readFile(path)
+		if err == nil {
+			merged, err = declaration.Merge(merged, text)
+		}
+		if err != nil {
+			return file, fmt.Errorf("reading %s: %w", path, err)
+		}
 	}
-	if err != nil {
+	if file, err = declaration.Parse(merged); err != nil {
 		return file, fmt.Errorf("reading %s: %w", o.file, err)
 	}
 	return file, nil
@@ -63,17 +86,19 @@ func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Pe
 type applyOptions struct {
 	fileFlags
 	changeFlags
-	timeout time.Duration
+	timeout  time.Duration
+	recreate []string
 }
 
 func (o *applyOptions) addFlags(f *flags) {
 	f.include(&o.fileFlags, &o.changeFlags)
 	f.duration(&o.timeout, "timeout", 10*time.Minute, "how long a change waits until no replica is optimizing")
+	f.StringSliceVar(&o.recreate, "recreate-alias", nil, "declared alias to create although it has existed and is gone")
 }
 
 func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err error) {
 	changes := 0
-	a := collections.Applier{DryRun: o.plan, Report: func(text string) {
+	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, Report: func(text string) {
 		changes++
 		_ = s.printf("%s\n", text)
 	}}
@@ -86,21 +111,50 @@ func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err err
 	if a.Peers, err = o.peers(s); err != nil {
 		return err
 	}
-	if err := o.reconcile(ctx, s, &a); err != nil {
+	problems := o.reconcile(ctx, s, &a)
+	warned, err := printWarnings(s, problems)
+	if err != nil {
 		return err
 	}
-	switch {
-	case changes == 0:
-		return s.printf("The cluster matches the file.\n")
-	case o.plan:
-		return exitError{errors.New("the cluster differs from the file"), 2}
+	missing, err := a.MissingReplicas(ctx)
+	if err != nil {
+		return err
 	}
-	return nil
+	for _, text := range missing {
+		_, _ = fmt.Fprintln(s.Err, "warning:", text)
+	}
+	return o.conclude(s, changes > 0 || len(missing) > 0, warned)
+}
+
+func (o *applyOptions) conclude(s *session, differs, warned bool) error {
+	switch {
+	case differs && o.plan:
+		return exitError{errors.New("the cluster differs from the file"), 2}
+	case differs:
+		return nil
+	case warned:
+		return s.printf("There is nothing to change, but see the warnings.\n")
+	}
+	return s.printf("The cluster matches the file.\n")
+}
+
+// printWarnings prints the problems that are only warnings, and returns the others.
+func printWarnings(s *session, problems []error) (warned bool, err error) {
+	var failures []error
+	for _, problem := range problems {
+		if _, isWarning := errors.AsType[collections.Warning](problem); isWarning {
+			warned = true
+			_, _ = fmt.Fprintln(s.Err, "warning:", problem)
+		} else {
+			failures = append(failures, problem)
+		}
+	}
+	return warned, errors.Join(failures...)
 }
 
 // reconcile repeats the pass while a change waits for the optimizers, and returns all problems of the last one. The
 // timeout interrupts no pass.
-func (o *applyOptions) reconcile(ctx context.Context, s *session, a *collections.Applier) error {
+func (o *applyOptions) reconcile(ctx context.Context, s *session, a *collections.Applier) []error {
 	waiting, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	var problems []error
@@ -118,5 +172,5 @@ func (o *applyOptions) reconcile(ctx context.Context, s *session, a *collections
 		}
 		return err
 	})
-	return errors.Join(append(problems, err)...)
+	return append(problems, err)
 }

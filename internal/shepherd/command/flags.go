@@ -2,12 +2,14 @@ package command
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -38,6 +40,25 @@ func (f *flags) validate() (err error) {
 		err = cmp.Or(err, choice())
 	}
 	return err
+}
+
+// once refuses a repeated flag that looks as if it took several values. Only the last one would count.
+func (f *flags) once(name string) {
+	flag := f.Lookup(name)
+	flag.Value = &singleValue{Value: flag.Value}
+}
+
+type singleValue struct {
+	pflag.Value
+	given bool
+}
+
+func (v *singleValue) Set(text string) error {
+	if v.given && text != v.String() {
+		return errors.New("it takes one value; run the command once for each")
+	}
+	v.given = true
+	return v.Value.Set(text)
 }
 
 // must defines a flag that must not be empty.

@@ -128,7 +128,7 @@ func (in *Invocation) route(cmd *cobra.Command) error {
 	is := func(names ...string) bool { return slices.Contains(names, strings.Join(path, " ")) }
 	in.Input = is("accept-loss", "recover-majority", "replace")
 	for _, name := range []string{"file", "replay", "identity-file"} {
-		in.Input = in.Input || given(name) && cmd.Flag(name).Value.String() == "-"
+		in.Input = in.Input || given(name) && namesInput(cmd.Flag(name).Value)
 	}
 	switch {
 	case given("help") || cmd.Hidden || is("", "version", "bundle", "preflight"):
@@ -150,6 +150,14 @@ func (in *Invocation) route(cmd *cobra.Command) error {
 		return commandline.Usage("a Job has no standard input: put the identity into its Secret")
 	}
 	return cmd.ValidateArgs(cmd.Flags().Args()[min(len(path), cmd.Flags().NArg()):])
+}
+
+// namesInput reports whether the value of a flag names the standard input.
+func namesInput(value pflag.Value) bool {
+	if files, several := value.(*fileFlags); several {
+		return slices.Contains(files.paths, "-")
+	}
+	return value.String() == "-"
 }
 
 // RunPlugin is Run for the binary kubectl-shepherd.

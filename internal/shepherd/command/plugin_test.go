@@ -27,6 +27,7 @@ func TestWhereThePluginRunsACommand(t *testing.T) {
 		"standby rejoin status --yes":              "/ follow/ false [standby rejoin status --yes]",
 		"replace q-0":                              "/ tend/ true [replace q-0]",
 		"erase --replay -":                         "/ tend/ true [erase --replay -]",
+		"apply -f - -f values.json":                "/ tend/ true [apply -f - -f values.json]",
 		"backup --help":                            "/ / false [backup --help]",
 		"-n a help standby promote":                "a/ / false [standby promote --help]",
 		"help scale":                               "/ / false [scale --help]",

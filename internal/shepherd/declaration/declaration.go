@@ -7,12 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
-	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -104,9 +102,6 @@ func (t Token) Life() (time.Duration, error) {
 	return time.Duration(life), nil
 }
 
-// secondDocument matches content on both sides of a separator. The parser would ignore the second part.
-var secondDocument = regexp.MustCompile(`(?ms)^[\w{"].*^---.*^[\w{"]`)
-
 // Parse reads YAML or JSON. It ignores the chart's other values.
 func Parse(text []byte) (File, error) {
 	var values struct {
@@ -114,10 +109,7 @@ func Parse(text []byte) (File, error) {
 		Auth                 struct{ Tokens clusterapi.Object }
 		SLO                  struct{ Collections clusterapi.Object }
 	}
-	if secondDocument.Match(text) {
-		return File{}, errors.New("it has several YAML documents; merge them into one")
-	}
-	text, err := yaml.YAMLToJSON(text)
+	text, err := toJSON(text)
 	if err != nil {
 		return File{}, err
 	}
@@ -132,13 +124,13 @@ func Parse(text []byte) (File, error) {
 	}, nil
 }
 
-func section[T interface{ validate(name string) error }](path string, entries map[string]any, check shape) Section[T] {
+func section[T interface{ validate(name string) error }](path string, entries map[string]any, form shape) Section[T] {
 	s := Section[T]{Valid: map[string]T{}, Invalid: map[string]error{}, written: entries}
 	dropNulls(entries)
 	for name, entry := range entries {
 		var one T
 		text, _ := json.Marshal(entry) // it was JSON before
-		if err := check(path+"."+name, entry); err != nil {
+		if err := (checker{}).check(form, path+"."+name, entry); err != nil {
 			s.Invalid[name] = err
 		} else if err := json.Unmarshal(text, &one); err != nil {
 			s.Invalid[name] = fmt.Errorf("%s.%s: %w", path, name, explain(err))

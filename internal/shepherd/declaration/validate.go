@@ -1,11 +1,9 @@
 package declaration
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,72 +11,33 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// shape checks the keys of a value. The server checks the values, but answers 200 to a key that it does not know.
-type shape func(path string, value any) error
-
-// keys accepts a map with the leaves, which are separated by spaces, and the nested keys.
-func keys(leaves string, nested map[string]shape) shape {
-	known := append(strings.Fields(leaves), slices.Sorted(maps.Keys(nested))...)
-	return members(func(path, key string, value any) error {
-		switch {
-		case !slices.Contains(known, key):
-			return fmt.Errorf("%s: is no known key; use one of %s", path, strings.Join(known, ", "))
-		case nested[key] != nil:
-			return nested[key](path, value)
-		}
-		return nil
-	})
-}
-
-// scalar is for the values whose refusal by the server names no key.
-func scalar(pattern, advice string) shape {
-	valid := regexp.MustCompile("^(" + pattern + ")$")
-	return func(path string, value any) error {
-		if !valid.MatchString(fmt.Sprint(value)) {
-			return fmt.Errorf("%s: is %v; set %s", path, value, advice)
-		}
-		return nil
-	}
-}
-
-var positive = scalar("[1-9][0-9]*", "a whole number above 0")
-
-// named accepts a map with any names.
-func named(each shape) shape {
-	return members(func(path, _ string, value any) error { return each(path, value) })
-}
-
-func members(check func(path, key string, value any) error) shape {
-	return func(path string, value any) (err error) {
-		object, is := value.(map[string]any)
-		if !is {
-			return fmt.Errorf("%s: is %v; set a map", path, value)
-		}
-		for _, key := range slices.Sorted(maps.Keys(object)) {
-			err = cmp.Or(err, check(path+"."+key, key, object[key]))
-		}
-		return err
-	}
-}
+var (
+	positive = scalar("[1-9][0-9]*", "a whole number above 0")
+	// unpinned is the memory of vectors and payloads.
+	unpinned = oneOf("cold cached")
+)
 
 // The keys of CreateCollection and PayloadSchemaParams in Qdrant's OpenAPI description.
 var (
 	hnswKeys         = keys("m ef_construct full_scan_threshold max_indexing_threads on_disk memory payload_m inline_storage", nil)
 	quantizationKeys = keys("", map[string]shape{
-		"scalar":  keys("type quantile always_ram memory", nil),
-		"product": keys("compression always_ram memory", nil),
-		"binary":  keys("encoding query_encoding always_ram memory", nil),
-		"turbo":   keys("bits always_ram memory", nil),
-	})
-	vectorKeys = keys("on_disk memory datatype", map[string]shape{
+		"scalar":  method(map[string]shape{"type": oneOf("int8"), "quantile": setting(`0\.[5-9][0-9]*|1`, "0.5 to 1")}).requiring("type"),
+		"product": method(map[string]shape{"compression": oneOf("x4 x8 x16 x32 x64")}).requiring("compression"),
+		"binary": method(map[string]shape{
+			"encoding": oneOf("one_bit two_bits one_and_half_bits"), "query_encoding": oneOf("default binary scalar4bits scalar8bits"),
+		}),
+		"turbo": method(map[string]shape{"bits": oneOf("bits1 bits1_5 bits2 bits4")}),
+	}).as(kindQuantization)
+	vectorKeys = keys("on_disk datatype", map[string]shape{
 		"size": positive, "distance": scalar("Cosine|Dot|Euclid|Manhattan", "Cosine, Dot, Euclid or Manhattan"),
 		"hnsw_config": hnswKeys, "quantization_config": quantizationKeys, "multivector_config": keys("comparator", nil),
+		"memory": unpinned,
 	})
 	configKeys = keys("sharding_method on_disk_payload metadata", map[string]shape{
 		"shard_number": positive, "replication_factor": positive, "write_consistency_factor": positive,
-		"vectors": vectorsKeys, "hnsw_config": hnswKeys, "quantization_config": quantizationKeys,
+		"vectors": named(vectorKeys).as(kindVectors), "hnsw_config": hnswKeys, "quantization_config": quantizationKeys,
 		"sparse_vectors": named(keys("modifier", map[string]shape{"index": keys("full_scan_threshold on_disk memory datatype", nil)})),
-		"payload":        keys("memory", nil),
+		"payload":        keys("", map[string]shape{"memory": unpinned}),
 		"wal_config":     keys("wal_capacity_mb wal_segments_ahead wal_retain_closed", nil),
 		"optimizers_config": keys(`deleted_threshold vacuum_min_vector_number default_segment_number max_segment_size memmap_threshold
 			indexing_threshold flush_interval_sec max_optimization_threads prevent_unoptimized`, nil),
@@ -89,29 +48,29 @@ var (
 			"multivector_config": named(keys("max_vectors", nil)), "sparse_config": named(keys("max_length", nil)),
 		}),
 	})
-	indexTypes = map[string]string{
+	indexKeys = index(map[string]string{
 		"keyword": "is_tenant prefix", "uuid": "is_tenant", "integer": "lookup range is_principal", "float": "is_principal", "datetime": "is_principal",
 		"geo": "", "bool": "", "text": "tokenizer min_token_len max_token_len lowercase ascii_folding phrase_matching stopwords stemmer",
-	}
+	})
 	collectionKeys = keys("allowRebuild", map[string]shape{
 		"config": configKeys, "indexes": named(indexKeys), "retention": keys("field keep maxPercent", nil),
 	})
 )
 
-func vectorsKeys(path string, value any) error {
-	if collectionconfig.DeclaresUnnamed(value) {
-		return vectorKeys(path, value)
-	}
-	return named(vectorKeys)(path, value)
+// method returns the shape of a method of quantization that has these keys of its own.
+func method(own map[string]shape) shape {
+	own["always_ram"] = oneOf("true false")
+	own["memory"] = oneOf("cold cached pinned")
+	return keys("", own)
 }
 
-func indexKeys(path string, value any) error {
-	params := collectionconfig.Index(value)
-	own, known := indexTypes[fmt.Sprint(params["type"])]
-	if !known {
-		return fmt.Errorf("%s: has no known type; use one of %s", path, strings.Join(slices.Sorted(maps.Keys(indexTypes)), ", "))
+// index returns the shape of a payload index, given the keys that each type has of its own.
+func index(types map[string]string) shape {
+	nested := map[string]shape{}
+	for name, own := range types {
+		nested[name] = keys("type on_disk memory enable_hnsw "+own, nil)
 	}
-	return keys("type on_disk memory enable_hnsw "+own, nil)(path, params)
+	return keys("", nested).as(kindIndex)
 }
 
 var errReserved = fmt.Errorf("the name %s is reserved for shepherd; choose another", marks.TokenCollection)

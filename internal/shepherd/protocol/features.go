@@ -13,7 +13,8 @@ import (
 const (
 	// KeyCollections has the names of the declared collections that tend has seen.
 	KeyCollections = "collections.v1"
-	// KeyAliases has ALIAS/COLLECTION for each declared alias that has pointed to its collection.
+	// KeyAliases has ALIAS/COLLECTION for each declared alias that has pointed to its collection, or that a promotion
+	// has left as it is.
 	KeyAliases = "aliases.v1"
 	// KeyNotesPrefix and the name of a feature is the key with its Notes.
 	KeyNotesPrefix = "notes.v1."
