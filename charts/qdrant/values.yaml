@@ -1293,7 +1293,7 @@ auth:
   enforceInternal: false
   # -- A token for each application, in the Secret `FULLNAME-token-NAME` (docs/applications.md). Each has `collections`
   # (read, write or manage, by name), `lifetime`, `revision` and `namespace`. Adding the first token or removing the last
-  # restarts the pods.
+  # restarts the pods. Set a token to null to revoke it.
   # @type: tokens
   tokens: {}
 

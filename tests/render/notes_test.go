@@ -59,6 +59,8 @@ func TestNotes(t *testing.T) {
 		"shepherd speaks it":       {values: withShepherd + `tls: {mode: strict, existingSecret: s}`, want: []string{"helm test q -n qdrant-test\n"}, not: []string{"not available with TLS"}},
 		"keys that are made": {values: withShepherd + `auth: {generate: true}`,
 			want: []string{`get secret q-qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'`}, not: []string{"- API key: "}},
+		"how to revoke a token": {values: withShepherd + `auth: {generate: true, tokens: {shop: {collections: {c: read}}, old: null}}`,
+			want: []string{"Tokens: shop. ", "--set auth.tokens.NAME=null"}},
 		"quotas that the server reads once": {values: `quotas: {enabled: true, maxDiskUsagePercent: 90}`, want: []string{"Quotas: the server reads them from these values only at its first start."}},
 		"quotas that shepherd keeps":        {values: withShepherd + `quotas: {enabled: true, maxDiskUsagePercent: 90}`, not: []string{"Quotas: the server", "- quotas: "}},
 		"another server":                    {values: `image: {tag: v1.18.2-unprivileged}`, want: []string{"Qdrant 1.18.2 as release q "}},

@@ -25,6 +25,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/gen/examples"
 	"github.com/qdrant-shepherd/shepherd/internal/gen/forward"
 	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
 
@@ -87,12 +88,17 @@ func generate(chart string, check bool) error {
 	if err != nil {
 		return fmt.Errorf("filling in %s: %w", readmePath, err)
 	}
+	rules, err := declaration.ChartRules()
+	if err != nil {
+		return fmt.Errorf("generating the rules for declared collections: %w", err)
+	}
 	defaults, err := values.Defaults()
 	if err != nil {
 		return err
 	}
 	return errors.Join(
 		update(filepath.Join(chart, "defaults.json"), defaults, check),
+		update(filepath.Join(chart, "declarations.json"), rules, check),
 		update(schemaPath, newSchema, check),
 		update(readmePath, newReadme, check),
 	)

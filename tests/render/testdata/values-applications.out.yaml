@@ -20,6 +20,9 @@ Clients that can connect (networkPolicy.clients)
       matchLabels:
         qdrant-client: "true"
 
+Tokens: shop, support. To revoke one, upgrade with --reset-then-reuse-values --set auth.tokens.NAME=null.
+  With that flag, a token that you only delete from your file stays valid.
+
 Take Qdrant 1.19.2: the patches since 1.19.0 fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
 
 Protections that are off
