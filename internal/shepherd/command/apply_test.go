@@ -20,10 +20,11 @@ func (d declaring) converges(t *testing.T, file string) {
 	assert.Equal(t, "The cluster matches the file.\n", d.run(t, 0, file, "apply", "--plan"), file)
 }
 
-func TestARepeatedCollectionIsRefused(t *testing.T) {
+func TestASecondValueIsNotDropped(t *testing.T) {
 	t.Parallel()
 	d := declaring{cluster: &qdrantprocess.Cluster{}}
 	assert.Contains(t, d.run(t, 2, "{}", "expire", "--collection=a", "--collection=b"), "it takes one value")
+	assert.Contains(t, d.run(t, 2, "", "erase", "--replay=a", "--replay=b"), "it takes one value")
 }
 
 func TestApplyChangesWhatTheServerCan(t *testing.T) {

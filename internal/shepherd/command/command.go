@@ -146,6 +146,7 @@ func (p Process) command(use, short string, args cobra.PositionalArgs, o options
 	level := f.String("log-level", "info", "debug, info, warn or error")
 	format := f.String("log-format", "json", "json or text")
 	o.addFlags(f)
+	f.once("collection", "replay", "subject")
 	f.VisitAll(func(flag *pflag.Flag) { f.From(variable(flag.Name), flag.Name) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.Read(p.Env); err != nil {

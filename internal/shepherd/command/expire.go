@@ -26,7 +26,6 @@ func (o *expireOptions) addFlags(f *flags) {
 	f.include(&o.fileFlags, &o.changeFlags, &o.outputFlags)
 	f.StringVar(&o.collection, "collection", "", "name of a collection (default: all with a retention)")
 	f.Float64Var(&o.maxPercent, "max-percent", 0, "share of a collection that this run may delete (default: its retention.maxPercent)")
-	f.once("collection")
 }
 
 func (o *expireOptions) run(ctx context.Context, s *session, _ []string) (err error) {

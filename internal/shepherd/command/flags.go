@@ -42,10 +42,14 @@ func (f *flags) validate() (err error) {
 	return err
 }
 
-// once refuses a repeated flag that looks as if it took several values. Only the last one would count.
-func (f *flags) once(name string) {
-	flag := f.Lookup(name)
-	flag.Value = &singleValue{Value: flag.Value}
+// once refuses a second value for those of the flags that the command has, and that take one. They name what it works on,
+// and it would silently leave out all but the last.
+func (f *flags) once(names ...string) {
+	for _, name := range names {
+		if flag := f.Lookup(name); flag != nil && flag.Value.Type() == "string" {
+			flag.Value = &singleValue{Value: flag.Value}
+		}
+	}
 }
 
 type singleValue struct {

@@ -118,7 +118,7 @@ func TestWhichCommandsDeletePoints(t *testing.T) {
 		{"expire --max-percent 100", "{", "reading -", 0},
 		{"expire --max-percent 101", values, "not from 0 to 100", 0},
 		{"expire --max-percent -1", values, "not from 0 to 100", 0},
-		{"apply", "aliases: {a: {collection: c}}", "point to c", 1},
+		{"apply", "aliases: {a: {collection: c}}", "point to c", 2},
 		{"apply --plan", "aliases: {a: {collection: c}}", "differs from the file", 0},
 	} {
 		s := newStubbed(t)
