@@ -42,10 +42,10 @@ func TestDefaultsAndSynonymsAreEqual(t *testing.T) {
 		if update == "" {
 			update = declared
 		}
-		have, want := parse(t, plain), parse(t, declared)
-		assert.JSONEq(t, update, encode(DeclaredUpdate(have, want)), declared)
+		have, declaration := parse(t, plain), parse(t, declared)
+		assert.JSONEq(t, update, encode(DeclaredUpdate(have, declaration)), declared)
 		assert.Equal(t, parse(t, plain), have)
-		assert.Equal(t, parse(t, declared), want)
+		assert.Equal(t, parse(t, declared), declaration)
 	}
 }
 
