@@ -128,7 +128,10 @@ func describeCollection(
 	}
 	c.Definition, err = readDefinition(ctx, m, state.Name)
 	c.Config = storedConfig(config)
-	return c, err
+	if err != nil {
+		return c, err
+	}
+	return c, checkRestorable(state.Name, c)
 }
 
 // readDefinition tries all peers, because one with a replica that it could not load may fail to answer.

@@ -53,8 +53,8 @@ func (o RestoreOptions) fitting(list catalog.Backups) (catalog.Backups, error) {
 // contentsOf returns the contents of a backup. They are empty if they cannot be read, which the plan then reports.
 type contentsOf func(catalog.Backup) catalog.Contents
 
-// pick returns the backup to restore into a cluster, and warnings about that choice.
-func (o RestoreOptions) pick(list catalog.Backups, destination string, read contentsOf) (catalog.Backup, []string) {
+// pickNewest returns the newest usable backup for a cluster, and warnings about that choice.
+func (o RestoreOptions) pickNewest(list catalog.Backups, destination string, read contentsOf) (catalog.Backup, []string) {
 	list, notes := ofOneCluster(list, destination)
 	b, skipped := o.newestUsable(list, read)
 	if b.Verification != nil && b.Verification.Inconclusive {

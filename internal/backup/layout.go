@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 )
 
@@ -73,6 +74,15 @@ func layout(c catalog.Collection) (steps []keyStep, ids map[clusterapi.ShardID]c
 		steps = append(steps, step)
 	}
 	return steps, ids, nil
+}
+
+// checkRestorable refuses to back up a collection whose shards a restore could not create.
+func checkRestorable(name string, c catalog.Collection) error {
+	c.Name = name
+	if _, _, err := layout(c); err != nil {
+		return clusterclient.Refuse("its backup could not be restored, because %w: move it to a new collection with vector copy", err)
+	}
+	return nil
 }
 
 // groupByKey returns the shards of each key, in the order of the keys' first shards.

@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 )
 
@@ -251,6 +252,18 @@ func (p *Plan) planAlias(alias, collection string, to destination) error {
 		p.Aliases[alias] = collection
 	}
 	return nil
+}
+
+// formerNames returns the names by which the replay of an erasure finds a restored collection. It returns nil if the
+// collection gets its name and all its aliases back.
+func (p Plan) formerNames(t Target) []string {
+	losesAlias := slices.ContainsFunc(t.Aliases, func(alias string) bool { return p.Aliases[alias] != t.As })
+	if t.As == t.Name && !losesAlias {
+		return nil
+	}
+	names := slices.Concat([]string{t.Name}, t.Aliases, marks.FormerNames(t.Config))
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // checkVersions applies Qdrant's rule for snapshots: the same minor version, or the next.

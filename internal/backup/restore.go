@@ -13,6 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
@@ -213,7 +214,11 @@ func (j Job) restoreCollection(ctx context.Context, p Plan, t Target) error {
 	}
 	mark.Complete = true
 	j.Log.Info("restored collection " + t.As)
-	return j.writeMark(ctx, t.As, mark.String())
+	metadata := object{marks.Restore: mark.String()}
+	if names := p.formerNames(t); names != nil {
+		metadata[marks.Origin] = marks.OriginValue(names)
+	}
+	return j.update(ctx, t.As, collectionconfig.MetadataUpdate(metadata))
 }
 
 // differs returns the refusal for a difference from the backup, unless there is none or a person accepts it.

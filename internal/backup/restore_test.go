@@ -334,3 +334,19 @@ func TestAVerificationLeavesNothingAndRecordsItsResult(t *testing.T) {
 	require.Error(t, err)
 	assert.True(t, b.Verification.Inconclusive)
 }
+
+func TestARestoredCollectionRemembersTheNamesThatItLoses(t *testing.T) {
+	t.Parallel()
+	s, _ := backedUp(t)
+	s.cluster.Add("other")
+	s.cluster.Aliases["live"] = "other"
+	require.NoError(t, s.restore(t.Context()))
+	assert.Equal(t, []string{"c", "live"}, marks.FormerNames(s.cluster.Collections["c"].Config), "its alias points elsewhere")
+
+	s.options = RestoreOptions{ID: s.backUp(), Collections: []string{"c"}, As: "copy"}
+	require.NoError(t, s.restore(t.Context()))
+	assert.Equal(t, clusterapi.Object{"shepherd-origin-v1": `["c","live"]`}, s.cluster.Collections["copy"].Metadata())
+
+	s.addMarked("unfinished", mark{restore: restore{Backup: "id", Collection: "c"}})
+	assert.Equal(t, []string{"c"}, marks.FormerNames(s.cluster.Collections["unfinished"].Config))
+}

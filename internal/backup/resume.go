@@ -29,9 +29,12 @@ func (t *taker) checkStore(ctx context.Context) (map[catalog.ID]catalog.Run, err
 }
 
 // begin continues a recent unfinished backup of this cluster, or records a new one.
-func (t *taker) begin(ctx context.Context, runs map[catalog.ID]catalog.Run) error {
+func (t *taker) begin(ctx context.Context, runs map[catalog.ID]catalog.Run, sources []source) error {
 	cluster, err := t.identify(ctx)
 	if err != nil {
+		return err
+	}
+	if err := t.refuseEmpty(ctx, runs, cluster, sources); err != nil {
 		return err
 	}
 	t.summary.Cluster = cluster

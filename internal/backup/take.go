@@ -47,9 +47,9 @@ type Taken struct {
 // MaxResume is well below the age at which Prune deletes an unfinished backup.
 const MaxResume = 3 * 24 * time.Hour
 
-// ErrEmpty is the result for a cluster without collections. A backup of it would become the newest one, just when
-// somebody wants to restore the one before into that cluster.
-var ErrEmpty = errors.New("the cluster has no collections, so there is nothing to back up")
+// ErrEmpty is the result for a cluster without collections, and for a reinstalled one without points. A backup of it would
+// become the newest one, just when somebody wants to restore the one before into that cluster.
+var ErrEmpty = errors.New("there is nothing to back up")
 
 // rounds bounds how often the shards of collections that changed meanwhile are copied again.
 const rounds = 3
@@ -101,9 +101,9 @@ func (t *taker) take(ctx context.Context) error {
 	case len(first) == 0 && excluded:
 		return errors.New("--exclude (backup.exclude) leaves no collection")
 	case len(first) == 0:
-		return ErrEmpty
+		return fmt.Errorf("the cluster has no collections, so %w", ErrEmpty)
 	}
-	if err := t.begin(ctx, runs); err != nil {
+	if err := t.begin(ctx, runs, first); err != nil {
 		return err
 	}
 	return t.copyAndCommit(ctx, first, server)

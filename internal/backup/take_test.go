@@ -23,6 +23,10 @@ func TestNoBackupIsCommitted(t *testing.T) {
 		"has not been copied": func(_ *scene, c *clusterstub.Collection) { c.Metadata()[marks.Follow] = "{}" },
 		"has no replica":      func(_ *scene, c *clusterstub.Collection) { clear(c.Shards[0].Replicas) },
 		"unfinished restore":  func(s *scene, _ *clusterstub.Collection) { s.addMarked("c", mark{restore: restore{Backup: "id"}}) },
+		"could not be restored": func(s *scene, c *clusterstub.Collection) {
+			c.Config.Child("params")["sharding_method"] = "custom"
+			c.Shards = []*clusterstub.Shard{s.cluster.NewShard(1, "resharded"), s.cluster.NewShard(2, "other"), s.cluster.NewShard(3, "resharded")}
+		},
 		"no longer Active": func(s *scene, c *clusterstub.Collection) {
 			s.cluster.Before = func(r clusterstub.Request) int {
 				if r.Matches("/snapshot ") {

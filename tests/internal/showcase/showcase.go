@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/resttest"
 )
 
@@ -94,6 +95,7 @@ func (s Server) Read(t *testing.T, name string) map[string]any {
 	config := definition.Config
 	delete(config.Child("params"), "replication_factor")
 	delete(config.Child("params"), "write_consistency_factor")
+	delete(config.Child("metadata"), marks.Origin)
 	// No request removes these two once they are set. They mean the same as none.
 	if len(config.Child("metadata")) == 0 {
 		delete(config, "metadata")
