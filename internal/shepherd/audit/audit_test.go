@@ -100,3 +100,22 @@ func TestTheLogOfARealServer(t *testing.T) {
 	assert.Regexp(t, `"pod":"q-0".*"subject":"shop".*a-write.*denied`, shipped)
 	assert.Contains(t, shipped, "a-drop")
 }
+
+func TestACollectionIsSearchedByItsAliasesToo(t *testing.T) {
+	t.Parallel()
+	aliases := map[string]string{"app": "v2", "app_previous": "v1"}
+	for name, want := range map[string][]string{
+		"v2": {"v2", "app"}, "v1": {"v1", "app", "app_previous"}, "app": {"app"}, "other": {"other"},
+	} {
+		queries, note := Query{Collection: name, Limit: 10}.WithAliases(aliases)
+		var searched []string
+		found, err := Merge(queries, func(q Query) ([]clusterapi.Record, error) {
+			searched = append(searched, q.Collection)
+			return []clusterapi.Record{{Collection: q.Collection}}, nil
+		})
+		require.NoError(t, err)
+		assert.Equal(t, want, searched)
+		assert.Len(t, found, len(want))
+		assert.Equal(t, name == "other", note == "", note)
+	}
+}

@@ -1,15 +1,19 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // MaxLimit is the server's limit on the entries of one answer.
@@ -41,6 +45,46 @@ func (q Query) matches(r clusterapi.Record) bool {
 func (q Query) Newest(records []clusterapi.Record) []clusterapi.Record {
 	slices.SortStableFunc(records, func(a, b clusterapi.Record) int { return b.Time.Compare(a.Time) })
 	return records[:min(len(records), q.Limit)]
+}
+
+// WithAliases returns a query for the collection and for each of its aliases, because an entry has the name that the client
+// has used. That includes an alias that a promotion has taken from it. The note is "" if no alias is involved.
+func (q Query) WithAliases(aliases map[string]string) (queries []Query, note string) {
+	queries = []Query{q}
+	if collection := aliases[q.Collection]; collection != "" {
+		return queries, fmt.Sprintf("%s is an alias: --collection %s also shows the requests by other names.", q.Collection, collection)
+	}
+	var names []string
+	for alias, collection := range aliases {
+		if collection == q.Collection {
+			names = append(names, alias, cmp.Or(strings.TrimSuffix(alias, marks.PreviousSuffix), alias))
+		}
+	}
+	if names == nil {
+		return queries, ""
+	}
+	slices.Sort(names)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == q.Collection })
+	for _, name := range names {
+		other := q
+		other.Collection = name
+		queries = append(queries, other)
+	}
+	return queries, fmt.Sprintf("This includes the requests through the aliases %s, also from when they pointed elsewhere.",
+		strings.Join(names, ", "))
+}
+
+// Merge returns the newest entries of queries that have the same limit. After an error, it returns those so far.
+func Merge(queries []Query, search func(Query) ([]clusterapi.Record, error)) ([]clusterapi.Record, error) {
+	all := []clusterapi.Record{}
+	for _, q := range queries {
+		found, err := search(q)
+		all = q.Newest(append(all, found...))
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // AtServer has a server search the logs of all peers. It fails while one is down.

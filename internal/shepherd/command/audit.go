@@ -25,7 +25,7 @@ type auditOptions struct {
 func (o *auditOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags, &o.outputFlags)
 	f.StringVar(&o.query.Request, "request", "", "request ID (x-request-id), as set by a client, the proxy or shepherd")
-	f.StringVar(&o.query.Collection, "collection", "", "name of a collection")
+	f.StringVar(&o.query.Collection, "collection", "", "name of a collection, which includes its aliases, or of an alias")
 	f.StringVar(&o.query.Subject, "subject", "", "name of the caller's token")
 	f.BoolVar(&o.query.Denied, "denied", false, "show only requests that were refused")
 	f.duration(&o.since, "since", 24*time.Hour, "how far to look back")
@@ -45,19 +45,31 @@ func (o *auditOptions) run(ctx context.Context, s *session, _ []string) error {
 	if err != nil {
 		return err
 	}
-	records, err := []clusterapi.Record{}, errors.New("reading the audit log: no server answers")
+	var server *clusterapi.Client
 	if i := slices.IndexFunc(seen.state.Members, func(m topology.Member) bool { return m.Answers }); i >= 0 {
-		found, failed := q.AtServer(ctx, seen.peers.Client(seen.state.Members[i].Pod))
+		server = seen.peers.Client(seen.state.Members[i].Pod)
+	}
+	queries := []audit.Query{q}
+	if q.Collection != "" {
+		queries = throughAliases(ctx, s, server, q)
+	}
+	err = errors.New("reading the audit log: no server answers")
+	if server != nil {
+		found, failed := audit.Merge(queries, func(q audit.Query) ([]clusterapi.Record, error) { return q.AtServer(ctx, server) })
 		if failed == nil {
 			return o.show(s, auditRecords(found))
 		}
 		err = fmt.Errorf("%w (audit.enabled turns the audit log on)", failed)
 	}
+	records := []clusterapi.Record{}
 	var missing []string
 	for ordinal := range seen.snapshot.StatefulSet.Replicas {
 		pod := seen.names.Pod(ordinal)
-		found, failed := q.AtSidecar(ctx, seen.peers.Anonymous, seen.peers.SidecarURL(pod), seen.peers.Keys.Keys()[0])
-		if records = q.Newest(append(records, found...)); failed != nil {
+		found, failed := audit.Merge(queries, func(q audit.Query) ([]clusterapi.Record, error) {
+			return q.AtSidecar(ctx, seen.peers.Anonymous, seen.peers.SidecarURL(pod), seen.peers.Keys.Keys()[0])
+		})
+		records = q.Newest(append(records, found...))
+		if failed != nil {
 			missing = append(missing, fmt.Sprintf("The entries of %s are missing: %s\n", pod, failed))
 		}
 	}
@@ -66,6 +78,25 @@ func (o *auditOptions) run(ctx context.Context, s *session, _ []string) error {
 	}
 	_, _ = fmt.Fprint(s.Err, strings.Join(missing, ""))
 	return o.show(s, auditRecords(records))
+}
+
+// throughAliases returns a query for each name of a collection, and says which these are. server is nil if none answers.
+func throughAliases(ctx context.Context, s *session, server *clusterapi.Client, q audit.Query) []audit.Query {
+	const unknown = "The aliases are unknown, so requests through them are missing"
+	if server == nil {
+		_, _ = fmt.Fprintln(s.Err, unknown+": no server answers")
+		return []audit.Query{q}
+	}
+	aliases, err := server.Aliases(ctx)
+	if err != nil {
+		_, _ = fmt.Fprintf(s.Err, "%s: %s\n", unknown, err)
+		return []audit.Query{q}
+	}
+	queries, note := q.WithAliases(aliases)
+	if note != "" {
+		_, _ = fmt.Fprintln(s.Err, strings.Map(visible, note))
+	}
+	return queries
 }
 
 type shipAuditOptions struct {
