@@ -626,6 +626,7 @@ config: {}
 collections: {}
 
 # -- Aliases, by name. Each has a `collection`; with `movable: true`, shepherd only creates it.
+# Its `retention` applies to the collection that it points to.
 # @type: aliases
 aliases: {}
 

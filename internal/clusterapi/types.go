@@ -407,6 +407,20 @@ type ScrollRequest struct {
 	Filter      json.RawMessage `json:"filter,omitempty"`
 	WithPayload bool            `json:"with_payload"`
 	WithVector  bool            `json:"with_vector"`
+	// PayloadFields asks for only these parts of the payload, whatever WithPayload says.
+	PayloadFields []string `json:"-"`
+}
+
+// MarshalJSON sends PayloadFields in the place of WithPayload.
+func (r ScrollRequest) MarshalJSON() ([]byte, error) {
+	type plain ScrollRequest
+	if len(r.PayloadFields) == 0 {
+		return json.Marshal(plain(r))
+	}
+	return json.Marshal(struct {
+		plain
+		WithPayload []string `json:"with_payload"`
+	}{plain(r), r.PayloadFields})
 }
 
 // Page is a page of points. Next is the first id of the next page, or nil on the last page.

@@ -204,7 +204,7 @@ func (r *Replica) scroll(body string) []object {
 	points := []object{}
 	for _, id := range r.IDs {
 		if id >= request.Offset {
-			points = append(points, object{"id": id})
+			points = append(points, object{"id": id, "payload": r.Payload})
 		}
 	}
 	return points

@@ -65,6 +65,8 @@ type Replica struct {
 	Status string
 	// Content is what a snapshot carries.
 	Content
+	// Payload is that of each of its points in a scroll.
+	Payload    clusterapi.Object
 	Queued     int
 	Recovering bool
 }

@@ -78,6 +78,9 @@ func (s Strict) AllowsUnindexedFilters() bool {
 	return s["unindexed_filtering_retrieve"] != false && s["unindexed_filtering_update"] != false
 }
 
+// WriteRateLimit returns how many points each replica lets clients change in a minute, or 0 for any number.
+func (s Strict) WriteRateLimit() int { return Number(s["write_rate_limit"]) }
+
 // MostIDs lowers a number of ids to what a read may return, and a condition may list.
 func (s Strict) MostIDs(wanted int) int {
 	for _, key := range []string{"max_query_limit", "condition_max_size"} {

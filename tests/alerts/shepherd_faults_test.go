@@ -55,6 +55,7 @@ var shepherdFaults = map[string]fault{
 	"no-kubernetes":                {alerts: `{ShepherdKubernetesErrors: {threshold: 2}}`, happen: noKubernetes},
 	"a-leader-that-is-cut-off":     {happen: leaderCutOff},
 	"a-wrong-declaration":          {happen: wrongDeclaration},
+	"a-point-without-a-date":       {happen: undatedPoint},
 	"an-unshipped-audit-log":       {happen: unshippedAudit},
 	"a-fenced-peer":                {happen: fencedPeer},
 	"replicas-that-differ":         {happen: differingReplicas},
@@ -98,7 +99,14 @@ func (r *release) tend(t *testing.T, m *managed, dial dial) {
 // managedServers has tend observe real servers.
 func (r *release) managedServers(t *testing.T, c *qdrantprocess.Cluster) {
 	t.Helper()
+	r.managedServersWith(t, c, nil)
+}
+
+// managedServersWith gives tend more variables.
+func (r *release) managedServersWith(t *testing.T, c *qdrantprocess.Cluster, env map[string]string) {
+	t.Helper()
 	m := &managed{Release: shepherdtest.New(t, len(c.Servers), qdranttest.Options{})}
+	maps.Copy(m.Env, env)
 	m.Env["SHEPHERD_COMPARE_REQUESTS_PER_MINUTE"] = "60"
 	m.Env["SHEPHERD_CHECK_INDEXING_EVERY"] = "1s"
 	for id, server := range peersOf(t, c) {
@@ -491,6 +499,18 @@ func wrongDeclaration(t *testing.T, r *release) {
 		require.NoError(t, os.WriteFile(m.Env["SHEPHERD_FILE"], []byte("collections: {words: {config: {shards: 2}}}"), 0o600))
 		r.tend(t, m, m.Dial)
 	}, "ShepherdDeclarationUnmet")
+}
+
+func undatedPoint(t *testing.T, r *release) {
+	c := r.cluster(t, 1)
+	words := c.Servers[0].URL() + "/collections/words"
+	send(t, http.StatusOK, http.MethodPut, words+"?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}}`)
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("collections: {words: {indexes: {at: datetime}, retention: {field: at, keep: 1d}}}"), 0o600))
+	r.managedServersWith(t, c, map[string]string{"SHEPHERD_FILE": file, "SHEPHERD_EXPIRE_EVERY": "1s", "SHEPHERD_APPLY_EVERY": "1s"})
+	r.fires(t, func() {
+		send(t, http.StatusOK, http.MethodPut, words+"/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2]}]}`)
+	}, "ShepherdPointsUndated")
 }
 
 // unshippedAudit has an audit log that grows while no shipper runs.

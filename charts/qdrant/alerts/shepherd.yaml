@@ -311,6 +311,19 @@ groups:
             /shepherd status names the key and the fix.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDeclarationUnmet.md
 
+      - alert: ShepherdPointsUndated
+        expr: max by (namespace, job, collection) (shepherd_retention_undated_points{job="shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: Points of {{ $labels.collection }} have no date, and never expire
+          description: >-
+            The retention cannot read the date of {{ $value | humanize }} points, so it keeps them for good.
+          runbook: >-
+            /shepherd expire --plan counts them. Give them a date, or declare the index that fits their dates.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPointsUndated.md
+
       - alert: ShepherdCollectionNotIndexed
         expr: max by (namespace, job, collection) (shepherd_unindexed_vectors{job="shepherd"}) > 0
         for: 30m

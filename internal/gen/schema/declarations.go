@@ -22,6 +22,9 @@ func declarations() map[string]*node {
 		return &node{Type: types{kind, "null"}, Minimum: least, Maximum: most}
 	}
 	percentage := between("number", "50", "99.9999")
+	retention := closed(map[string]*node{
+		"field": of("string"), "keep": pattern(durationPattern), "expiryField": of("string"), "maxPercent": of("number"),
+	})
 	return map[string]*node{
 		"objectives": named(closed(map[string]*node{
 			"availability": percentage, "latency": closed(map[string]*node{"under": pattern(`^[1-9][0-9]{0,5}(\.[0-9]+)?m?s$`), "percent": percentage}),
@@ -29,10 +32,10 @@ func declarations() map[string]*node {
 		})),
 		"strings": named(of("string")),
 		"tokens":  tokens,
-		"aliases": named(closed(map[string]*node{"collection": of("string"), "movable": of("boolean")})),
+		"aliases": named(closed(map[string]*node{"collection": of("string"), "movable": of("boolean"), "retention": retention})),
 		"collections": named(closed(map[string]*node{
 			"config": of("object"), "indexes": of("object"), "allowRebuild": of("boolean"),
-			"retention": closed(map[string]*node{"field": of("string"), "keep": pattern(durationPattern), "maxPercent": of("number")}),
+			"retention": retention,
 		})),
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/collections"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 // fileFlags name the values files with declarations. They are the value of the flag, which may be repeated.
@@ -78,9 +79,16 @@ func (o *changeFlags) addFlags(f *flags) {
 	f.BoolVar(&o.plan, "plan", false, "show what would change, and change nothing")
 }
 
+// peers returns a function that finds the peers. Unless this is a plan, it fails while the cluster is fenced.
 func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Peers, error), error) {
 	cluster, err := o.servers(s, kube.Names{StatefulSet: o.statefulSet})
-	return cluster.Peers, err
+	return func(ctx context.Context) (clusterclient.Peers, error) {
+		peers, err := cluster.Peers(ctx)
+		if err != nil || o.plan {
+			return peers, err
+		}
+		return peers, standby.CheckNotFenced(ctx, peers.First())
+	}, err
 }
 
 type applyOptions struct {

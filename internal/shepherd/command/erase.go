@@ -1,12 +1,15 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -19,14 +22,18 @@ type eraseOptions struct {
 	changeFlags
 	where, collections []string
 	record, replay     string
+	renamed            []string
+	timeout            time.Duration
 }
 
 func (o *eraseOptions) addFlags(f *flags) {
 	f.include(&o.changeFlags)
 	f.StringArrayVar(&o.where, "where", nil, "FIELD=VALUE in the payload of the subject's points; several must all match")
-	f.StringSliceVar(&o.collections, "collection", nil, "collections or aliases to delete from")
+	f.StringSliceVar(&o.collections, "collection", nil, "collections or aliases to delete from, with their restored copies and the collections of their rollbacks")
 	f.StringVar(&o.record, "record", "", "file to which the erasure is appended first; - is standard output")
 	f.StringVar(&o.replay, "replay", "", "record whose erasures to repeat after a restore; - is standard input")
+	f.StringArrayVar(&o.renamed, "renamed", nil, "OLD=NEW: a replay applies the erasures of OLD to collection NEW too")
+	f.duration(&o.timeout, "timeout", 5*time.Minute, "how long to wait for the optimizers of a collection, after which the erasure fails as not final")
 }
 
 func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -45,10 +52,15 @@ func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
 	if err := requireFeature(ctx, peers, features.Comparisons); err != nil {
 		return err
 	}
+	names, err := o.readNames(ctx, peers)
+	if err != nil {
+		return err
+	}
+	eraser := expiry.Eraser{Peers: peers, DryRun: o.plan, Timeout: o.timeout}
+	eraser.Waiting = func(reason string) { _, _ = fmt.Fprintln(s.Err, reason) }
 	// The record comes first, so that no points are deleted which a restore would bring back for good.
-	records := o.record != "" && !o.plan
-	if records {
-		if err := o.appendToRecord(ctx, s, peers, erasures[0]); err != nil {
+	if o.replay == "" {
+		if err := o.checkAndRecord(ctx, s, eraser, names, erasures[0]); err != nil {
 			return err
 		}
 	}
@@ -56,36 +68,65 @@ func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
 	if o.record == "-" {
 		out = s.Err
 	}
-	if err := o.eraseAll(ctx, peers, erasures, out); err != nil {
+	targets, err := o.eraseAll(ctx, eraser, names, erasures, out)
+	if err != nil || o.plan {
 		return err
 	}
-	if records {
+	if o.record != "" {
 		_, _ = fmt.Fprintln(out, "Earlier backups and volume snapshots keep these points until they expire. "+
 			"After a restore, run shepherd erase --replay.")
 	}
-	return nil
+	return o.checkUnchanged(ctx, find, erasures, targets)
 }
 
-// eraseAll goes on after a collection that fails.
-func (o *eraseOptions) eraseAll(ctx context.Context, peers clusterclient.Peers, erasures []expiry.Erasure, out io.Writer) error {
-	var failed error
-	for _, e := range erasures {
-		for _, name := range e.Collections {
-			points, err := e.Erase(ctx, peers, name, o.plan)
-			if err != nil {
-				failed = errors.Join(failed, fmt.Errorf("erasing from %s: %w", name, err))
-				continue
-			}
-			_, _ = fmt.Fprintf(out, "%s: %s\n", name, o.outcome(points))
-		}
+// readNames returns the names in the cluster, with those of --renamed.
+func (o *eraseOptions) readNames(ctx context.Context, peers clusterclient.Peers) (expiry.Names, error) {
+	names, err := expiry.ReadNames(ctx, peers.First())
+	if err != nil {
+		return names, err
 	}
-	return failed
+	for _, pair := range o.renamed {
+		former, current, _ := strings.Cut(pair, "=")
+		collection := names.Resolve(current)
+		if former == "" || collection == "" {
+			return names, commandline.Usage("--renamed: %q is not OLD=NEW with a collection NEW that exists", pair)
+		}
+		names.Former[collection] = append(names.Former[collection], former)
+	}
+	return names, nil
+}
+
+// eraseAll goes on after a collection that fails. It returns the collections that the erasures cover.
+func (o *eraseOptions) eraseAll(
+	ctx context.Context, eraser expiry.Eraser, names expiry.Names, erasures []expiry.Erasure, out io.Writer,
+) (targets []expiry.Target, failed error) {
+	targets, gone := names.Targets(erasures)
+	var outcomes []expiry.Outcome
+	for _, target := range targets {
+		outcome, err := eraser.Erase(ctx, target)
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("erasing from %s: %w", target.Label, err))
+			continue
+		}
+		outcomes = append(outcomes, outcome)
+		_, _ = fmt.Fprintf(out, "%s: %s\n", target.Label, o.outcome(outcome.Points))
+	}
+	for _, name := range gone {
+		_, _ = fmt.Fprintf(out, "%s: there is no such collection; if its points are in another one, add --renamed %[1]s=NEW\n", name)
+	}
+	for _, name := range names.Originals(targets) {
+		_, _ = fmt.Fprintf(out, "%s: is not erased, although a copy of it is; erase it with --collection %[1]s\n", name)
+	}
+	if failed != nil || o.replay != "" {
+		return targets, failed
+	}
+	return targets, expiry.CheckFields(outcomes)
 }
 
 func (o *eraseOptions) outcome(points int) string {
 	switch {
 	case points == 0 && o.replay == "":
-		return "no point matches; check the field's name and type"
+		return "no point matches"
 	case o.plan:
 		return fmt.Sprintf("would delete %d points", points)
 	default:
@@ -93,10 +134,33 @@ func (o *eraseOptions) outcome(points int) string {
 	}
 }
 
+// checkUnchanged fails if the cluster was fenced during the erasure, or a promotion or restore has added a collection.
+func (o *eraseOptions) checkUnchanged(
+	ctx context.Context, find func(context.Context) (clusterclient.Peers, error), erasures []expiry.Erasure, erased []expiry.Target,
+) error {
+	peers, err := find(ctx)
+	if err != nil {
+		return fmt.Errorf("the erasure is not final: %w", err)
+	}
+	names, err := o.readNames(ctx, peers)
+	if err != nil {
+		return fmt.Errorf("the erasure is not final: %w", err)
+	}
+	targets, _ := names.Targets(erasures)
+	for _, target := range targets {
+		if !slices.ContainsFunc(erased, func(t expiry.Target) bool { return t.Collection == target.Collection }) {
+			return fmt.Errorf("the erasure is not final: collection %s was promoted or restored meanwhile; "+
+				"run the command again", target.Collection)
+		}
+	}
+	return nil
+}
+
 func (o *eraseOptions) erasures(s *session) ([]expiry.Erasure, error) {
 	if o.replay != "" {
 		if len(o.where)+len(o.collections) > 0 || o.record != "" {
-			return nil, commandline.Usage("--replay takes all from the record; remove --where, --collection and --record")
+			return nil, commandline.Usage("--replay takes all from the record; remove --where, --collection and --record, " +
+				"and name a collection that has another name now with --renamed")
 		}
 		text, err := s.readFile(o.replay)
 		if err != nil {
@@ -108,19 +172,25 @@ func (o *eraseOptions) erasures(s *session) ([]expiry.Erasure, error) {
 	switch {
 	case err != nil:
 		return nil, commandline.Usage("%s", err)
+	case len(o.renamed) > 0:
+		return nil, commandline.Usage("--renamed is for --replay; name each collection with --collection")
 	case o.record == "" && !o.plan:
 		return nil, commandline.Usage("a restore would bring the points back; name a file for the record with --record")
 	}
 	return []expiry.Erasure{e}, nil
 }
 
-// appendToRecord first tries the erasure as a dry run, because a misspelled collection would fail every replay.
-func (o *eraseOptions) appendToRecord(ctx context.Context, s *session, peers clusterclient.Peers, e expiry.Erasure) error {
+// checkAndRecord records no erasure that names a misspelled collection, or one that cannot be written. A plan only checks.
+func (o *eraseOptions) checkAndRecord(ctx context.Context, s *session, eraser expiry.Eraser, names expiry.Names, e expiry.Erasure) error {
 	for _, name := range e.Collections {
-		if _, err := e.Erase(ctx, peers, name, true); err != nil {
+		if err := eraser.Check(ctx, cmp.Or(names.Resolve(name), name)); err != nil {
 			return fmt.Errorf("nothing is deleted: %w", err)
 		}
 	}
+	if o.plan {
+		return nil
+	}
+	e.Related = names.Related(e)
 	if o.record == "-" {
 		return json.NewEncoder(s.Out).Encode(e)
 	}

@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/expiry"
 )
 
@@ -24,7 +22,7 @@ type expireOptions struct {
 
 func (o *expireOptions) addFlags(f *flags) {
 	f.include(&o.fileFlags, &o.changeFlags, &o.outputFlags)
-	f.StringVar(&o.collection, "collection", "", "name of a collection (default: all with a retention)")
+	f.StringVar(&o.collection, "collection", "", "name of a collection or alias (default: all with a retention)")
 	f.Float64Var(&o.maxPercent, "max-percent", 0, "share of a collection that this run may delete (default: its retention.maxPercent)")
 }
 
@@ -33,19 +31,23 @@ func (o *expireOptions) run(ctx context.Context, s *session, _ []string) (err er
 		return commandline.Usage("--max-percent: %v is not from 0 to 100", o.maxPercent)
 	}
 	results := expiryResults{}
-	e := expiry.Expirer{DryRun: o.plan, MaxPercent: o.maxPercent, Report: func(r expiry.Result) { results = append(results, r) }}
+	e := expiry.Expirer{Only: o.collection, DryRun: o.plan, MaxPercent: o.maxPercent}
+	e.Report = func(r expiry.Result) {
+		results = append(results, r)
+		if r.Undated > 0 {
+			_, _ = fmt.Fprintf(s.Err, "warning: %d points of %s have no valid date, and never expire; "+
+				"a datetime needs a datetime index, and a Unix time an integer or float index\n", r.Undated, r.Collection)
+		}
+	}
 	if e.File, err = o.declarations(s); err != nil {
 		return err
 	}
-	if o.collection != "" {
-		maps.DeleteFunc(e.File.Collections.Valid, func(name string, _ declaration.Collection) bool { return name != o.collection })
-	}
-	invalid := errors.Join(e.File.Collections.Errors()...)
+	invalid := errors.Join(append(e.File.Collections.Errors(), e.File.Aliases.Errors()...)...)
 	if len(e.Collections()) == 0 {
 		if invalid != nil {
 			return invalid
 		}
-		return fmt.Errorf("%s declares no collections.%s.retention", o.file, cmp.Or(o.collection, "NAME"))
+		return fmt.Errorf("%s declares no collections.%s.retention and no aliases.%[2]s.retention", o.file, cmp.Or(o.collection, "NAME"))
 	}
 	if e.Peers, err = o.peers(s); err != nil {
 		return err

@@ -47,7 +47,7 @@ func newStubbed(t *testing.T) stubbed {
 	for _, name := range []string{"c", "d"} {
 		c := s.Add(name)
 		c.Indexes["at"] = "datetime"
-		c.Points = []clusterapi.Object{{"id": 1}}
+		c.Points = []clusterapi.Object{{"id": 1, "payload": clusterapi.Object{"user": 1}}}
 		c.Replica(1).IDs = nil
 	}
 	server, bucket := httptest.NewServer(s.Cluster), httptest.NewServer(s.bucket)
@@ -103,7 +103,10 @@ func TestWhichCommandsDeletePoints(t *testing.T) {
 		{"erase --collection c --record -", "", "every point would be deleted", 0},
 		{"erase --replay -", record, "no replica has any", 2},
 		{"erase --replay " + missing, "", "reading the record", 0},
-		{"erase --replay -", strings.Replace(record, `"c"`, `"gone"`, 1), "erasing from gone", 0},
+		{"erase --replay -", strings.Replace(record, `"c"`, `"gone"`, 1), "gone: there is no such collection", 0},
+		{"erase --replay - --renamed gone=d", strings.Replace(record, `"c"`, `"gone"`, 1), "d (formerly gone): deleted 1", 2},
+		{"erase --replay - --renamed c=misspelled", record, "is not OLD=NEW", 0},
+		{erase + " --record - --renamed c=d", "", "is for --replay", 0},
 		{"erase --replay - --plan", record, "would delete 1", 0},
 		{"erase --replay -", record + "{", "entry 2", 0},
 		{"erase --replay - --collection d", record, "takes all from the record", 0},
@@ -129,6 +132,44 @@ func TestWhichCommandsDeletePoints(t *testing.T) {
 	s.Fail("^GET /cluster ", 0)
 	assert.Contains(t, s.run(t, record, "erase --replay -"), "503")
 	assert.Empty(t, s.Changes(""))
+}
+
+func TestAFencedClusterIsNotChanged(t *testing.T) {
+	t.Parallel()
+	const (
+		fence  = "shepherd-standby-fenced-v1"
+		values = "aliases: {a: {collection: c, retention: {field: at, keep: 1d}}}"
+		record = `{"version": 1, "where": {"user": "1"}, "collections": ["c"]}`
+	)
+	s := newStubbed(t)
+	require.Contains(t, s.run(t, "", "backup --encrypt=false"), "is complete")
+	s.Metadata[fence] = "true"
+	s.ForgetChanges()
+	for line, input := range map[string]string{
+		"erase --where user=1 --collection c --record -": "",
+		"erase --replay -":         record,
+		"expire --max-percent 100": values,
+		"apply":                    values,
+		"restore --as *-2":         "",
+	} {
+		assert.Contains(t, s.run(t, input, line), "the cluster is fenced", line)
+		assert.Empty(t, s.Changes(""), line)
+	}
+	assert.Contains(t, s.run(t, values, "apply --plan"), "differs from the file")
+
+	s.Metadata[fence] = "false"
+	s.On("points/delete", func() { s.Metadata[fence] = "true" })
+	assert.Contains(t, s.run(t, record, "erase --replay -"), "not final: the cluster is fenced")
+}
+
+func TestAnErasureNoticesAPromotion(t *testing.T) {
+	t.Parallel()
+	s := newStubbed(t)
+	s.Aliases["a"] = "c"
+	s.On("points/delete", func() { s.Aliases["a"] = "d" })
+	out := s.run(t, "", "erase --where user=1 --collection a --record -")
+	assert.Contains(t, out, `"collections":["a"],"related":["c"]`)
+	assert.Contains(t, out, "collection d was promoted or restored meanwhile")
 }
 
 func TestWhichCommandsRestoreOrPrune(t *testing.T) {

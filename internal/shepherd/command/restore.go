@@ -10,8 +10,12 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
+
+const replayAdvice = "points that were erased since are back: run shepherd erase --replay with your record"
 
 type restoreOptions struct {
 	backupJobFlags
@@ -24,7 +28,7 @@ type restoreOptions struct {
 
 func (o *restoreOptions) addFlags(f *flags) {
 	f.include(&o.backupJobFlags, &o.copyFlags, &o.identityFlags)
-	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is not damaged, and in which the collections have not failed)")
+	f.StringVar((*string)(&o.config.ID), "backup", "", "ID of the backup (default: the newest one that is neither damaged nor empty, and in which the collections have not failed)")
 	f.StringVar(&o.config.Cluster, "cluster", "", "cluster whose backup to restore, if the prefix has several (default: this one, or else that of the newest backup)")
 	f.StringVar(&o.at, "at", "", "take the newest backup that has no write from after this time, such as 2026-12-24T08:00:00Z")
 	f.StringSliceVar(&o.config.Collections, "collections", nil, "collections to restore (default: all)")
@@ -80,6 +84,12 @@ func (o *restoreOptions) restore(ctx context.Context, s *session, progress *back
 	if o.config.Free, err = o.freeSpace(ctx, s); err != nil {
 		return "", err
 	}
+	err = copier.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
+		return standby.CheckNotFenced(ctx, m.Leader)
+	})
+	if err != nil {
+		return "", err
+	}
 	plan, err := copier.Plan(ctx, o.config)
 	if err != nil {
 		return "", err
@@ -95,7 +105,7 @@ func (o *restoreOptions) restore(ctx context.Context, s *session, progress *back
 	}
 	took := time.Since(began).Round(time.Second)
 	result := fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, took)
-	return result + withNotes(caveat(plan.Backup.Summary), plan.Notes), nil
+	return result + withNotes(caveat(plan.Backup.Summary), append(plan.Notes, replayAdvice)), nil
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.

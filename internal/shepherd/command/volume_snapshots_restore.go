@@ -49,7 +49,8 @@ func (o *restoreSnapshotsOptions) run(ctx context.Context, s *session, args []st
 		created = "Would create"
 	}
 	return s.printf("%s %d claims for StatefulSet %s in namespace %s from set %s, which is %s old.\n"+
-		"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n%s",
+		"Then install the release with shepherd.enabled=true, replicas=%[2]d and Qdrant %[7]s.\n"+
+		"When it is ready, run shepherd erase --replay with your record of erasures.\n%s",
 		created, len(set.Peers), o.config.To.StatefulSet, o.config.To.Namespace, set.ID, age(set.Created), strings.Map(visible, set.Server), orphanWarning(set))
 }
 

@@ -61,18 +61,12 @@ type Collection struct {
 	Retention    *Retention        `json:"retention"`
 }
 
-// Retention expires the points whose datetime field is older than Keep.
-type Retention struct {
-	Field string         `json:"field"`
-	Keep  model.Duration `json:"keep"`
-	// MaxPercent is the share of the collection that one run may delete; nil means the default.
-	MaxPercent *float64 `json:"maxPercent"`
-}
-
 // Alias declares an alias. A movable one is created, and then left to others.
 type Alias struct {
 	Collection string `json:"collection"`
 	Movable    bool   `json:"movable"`
+	// Retention applies to the collection that the alias points to at the time of a run.
+	Retention *Retention `json:"retention"`
 }
 
 // Token declares the access of one application.
@@ -118,7 +112,7 @@ func Parse(text []byte) (File, error) {
 	}
 	return File{
 		Collections: section[Collection]("collections", values.Collections, collectionKeys),
-		Aliases:     section[Alias]("aliases", values.Aliases, keys("collection movable", nil)),
+		Aliases:     section[Alias]("aliases", values.Aliases, keys("collection movable", map[string]shape{"retention": retentionKeys})),
 		Tokens:      section[Token]("auth.tokens", values.Auth.Tokens, keys("collections lifetime revision namespace", nil)),
 		Objectives:  section[Objectives]("slo.collections", values.SLO.Collections, keys("availability latency recall ef vector filter", nil)),
 	}, nil

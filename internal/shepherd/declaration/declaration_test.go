@@ -31,9 +31,13 @@ func TestAWrongDeclarationNamesItsKey(t *testing.T) {
 		"auth: {tokens: {t: {collections: {shepherd-tokens: write}}}}":                     "is reserved",
 		"auth: {tokens: {t: {collections: {c: read}, lifetime: 0s}}}":                      "lifetime:",
 		"collections: [c]": "must each be a map",
-		"collections: {c: {config: {vectors: {size: 1, distance: cosine}}}}": "distance: is cosine; set Cosine",
-		"collections: {c: {config: {replication_factor: two}}}":              "replication_factor: is two",
-		"aliases: {}\n---\naliases: {}":                                      "several YAML documents",
+		"collections: {c: {config: {vectors: {size: 1, distance: cosine}}}}":   "distance: is cosine; set Cosine",
+		"collections: {c: {config: {replication_factor: two}}}":                "replication_factor: is two",
+		"aliases: {a: {collection: c, retention: {field: at}}}":                "aliases.a: retention.keep: would expire every point",
+		"aliases: {a: {collection: c, retention: {keep: 1d}}}":                 "retention.field: is missing",
+		"aliases: {a: {collection: c, retention: {expiryField: a, keep: 1d}}}": "replaces field and keep",
+		"collections: {c: {retention: {expiryField: at}}}":                     "has no datetime index",
+		"aliases: {}\n---\naliases: {}":                                        "several YAML documents",
 	} {
 		f, err := Parse([]byte(text))
 		assert.ErrorContains(t, errors.Join(slices.Concat(f.Collections.Errors(), f.Aliases.Errors(), f.Tokens.Errors(), []error{err})...), want, text)

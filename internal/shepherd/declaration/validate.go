@@ -53,7 +53,7 @@ var (
 		"geo": "", "bool": "", "text": "tokenizer min_token_len max_token_len lowercase ascii_folding phrase_matching stopwords stemmer",
 	})
 	collectionKeys = keys("allowRebuild", map[string]shape{
-		"config": configKeys, "indexes": named(indexKeys), "retention": keys("field keep maxPercent", nil),
+		"config": configKeys, "indexes": named(indexKeys), "retention": retentionKeys,
 	})
 )
 
@@ -76,18 +76,10 @@ func index(types map[string]string) shape {
 var errReserved = fmt.Errorf("the name %s is reserved for shepherd; choose another", marks.TokenCollection)
 
 func (c Collection) validate(name string) error {
-	switch r := c.Retention; {
-	case name == marks.TokenCollection:
+	if name == marks.TokenCollection {
 		return errReserved
-	case r == nil:
-	case collectionconfig.Index(c.Indexes[r.Field])["type"] != "datetime":
-		return fmt.Errorf("retention.field: %q has no datetime index; declare one in indexes", r.Field)
-	case r.Keep <= 0:
-		return errors.New("retention.keep: would expire every point; set a duration such as 90d")
-	case r.MaxPercent != nil && (*r.MaxPercent <= 0 || *r.MaxPercent > 100):
-		return fmt.Errorf("retention.maxPercent: is %v; set more than 0 and at most 100", *r.MaxPercent)
 	}
-	return nil
+	return c.validateRetention()
 }
 
 func (a Alias) validate(name string) error {
@@ -96,6 +88,8 @@ func (a Alias) validate(name string) error {
 		return errReserved
 	case a.Collection == "":
 		return errors.New("collection: is missing; name the collection of the alias")
+	case a.Retention != nil:
+		return a.Retention.validate()
 	}
 	return nil
 }

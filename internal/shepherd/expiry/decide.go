@@ -1,6 +1,7 @@
 package expiry
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 )
 
@@ -41,13 +43,16 @@ func (r Result) mayDelete(maxPercent float64, dryRun bool) (bool, error) {
 	if limited && tooMany {
 		return false, fmt.Errorf("%w, because %d of %d points have expired, more than maxPercent (%v); "+
 			"if that is right, run shepherd expire --collection %s --max-percent 100",
-			ErrRefused, r.Expired, r.Points, maxPercent, r.Collection)
+			ErrRefused, r.Expired, r.Points, maxPercent, r.declaredName())
 	}
 	return r.Expired > 0 && !dryRun, nil
 }
 
 // ageFilters returns the filters for the points that are older than a cutoff, and for those without a valid date.
-func ageFilters(field string, cutoff time.Time) (expired, undated clusterapi.Object) {
+func ageFilters(field string, indexType any, cutoff time.Time) (expired, undated clusterapi.Object) {
+	if declaration.HoldsUnixTimes(indexType) {
+		return unixAgeFilters(field, cutoff)
+	}
 	// A date up to 1970 is an unset time, or has a year of two digits.
 	old := clusterapi.Object{"key": field, "range": clusterapi.Object{"gt": time.Unix(0, 0).UTC(), "lt": cutoff}}
 	young := clusterapi.Object{"key": field, "range": clusterapi.Object{"gte": cutoff}}
@@ -55,8 +60,85 @@ func ageFilters(field string, cutoff time.Time) (expired, undated clusterapi.Obj
 	return clusterapi.Object{"must": old, "must_not": young}, clusterapi.Object{"must_not": []any{old, young}}
 }
 
-// filter selects the points of the subject.
+// The size of a Unix time tells its unit. Seconds begin in 1973, and milliseconds in 2001, so that the year 9999 in
+// seconds is no past time in milliseconds. Numbers outside are no dates.
+const (
+	firstSeconds      int64 = 1e8
+	firstMilliseconds int64 = 1e12
+	endOfMilliseconds int64 = 1e15
+)
+
+func unixAgeFilters(field string, cutoff time.Time) (expired, undated clusterapi.Object) {
+	between := func(from, below int64) clusterapi.Object {
+		return clusterapi.Object{"key": field, "range": clusterapi.Object{"gte": from, "lt": below}}
+	}
+	seconds := max(cutoff.Unix(), firstSeconds)
+	milliseconds := max(cutoff.UnixMilli(), firstMilliseconds)
+	old := []any{between(firstSeconds, seconds), between(firstMilliseconds, milliseconds)}
+	young := []any{between(seconds, firstMilliseconds), between(milliseconds, endOfMilliseconds)}
+	return clusterapi.Object{"should": old, "must_not": young}, clusterapi.Object{"must_not": between(firstSeconds, endOfMilliseconds)}
+}
+
+// leftBehind returns a problem for each alias that has moved from a collection with a retention to one without.
+func leftBehind(file declaration.File, aliases map[string]string) (problems []error) {
+	declared := policies(file)
+	retained := map[string]bool{}
+	for name := range declared {
+		retained[cmp.Or(aliases[name], name)] = true
+	}
+	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
+		former := []string{file.Aliases.Valid[alias].Collection, aliases[alias+marks.PreviousSuffix]}
+		i := slices.IndexFunc(former, func(name string) bool { return file.Collections.Valid[name].Retention != nil })
+		if i >= 0 && !retained[aliases[alias]] {
+			problems = append(problems, fmt.Errorf("collections.%s.retention: alias %s has moved to %s, whose points never expire; "+
+				"declare the retention as aliases.%[2]s.retention", former[i], alias, aliases[alias]))
+		}
+	}
+	return problems
+}
+
+var errOptimizing = errors.New("is optimizing, which hides points or can bring deleted ones back")
+
+// deletesAreFinal returns an error if a read of a replica does not show all that it may serve later.
+func deletesAreFinal(status clusterapi.ReplicaStatus) error {
+	running := status.Optimizing() && !status.NoOptimizers
+	if running || status.Queue.Deferred > 0 {
+		return errOptimizing
+	}
+	return nil
+}
+
+// CheckFields returns an error if an erasure has found nothing, and no collection knows all its fields. That is a misspelled
+// field, whereas a subject without points is no error.
+func CheckFields(outcomes []Outcome) error {
+	var unseen []string
+	for _, o := range outcomes {
+		knowsAll := !o.Empty && len(o.Unseen) == 0
+		if o.Points > 0 || knowsAll {
+			return nil
+		}
+		if !o.Empty {
+			unseen = o.Unseen
+		}
+	}
+	if unseen == nil {
+		return nil
+	}
+	return fmt.Errorf("no point has the field %s; check its name, and write the whole path, such as metadata.user", unseen[0])
+}
+
+// filter selects no point but the subject's, and may miss some. It is nil if several conditions lead through arrays,
+// because the server would let different elements meet them.
 func (e Erasure) filter(c collection) clusterapi.Object {
+	throughArrays := 0
+	for field := range e.Where {
+		if slices.Contains(parsePath(field), anyElement) {
+			throughArrays++
+		}
+	}
+	if throughArrays > 1 {
+		return nil
+	}
 	var all []clusterapi.Object
 	for _, field := range slices.Sorted(maps.Keys(e.Where)) {
 		var either []clusterapi.Object

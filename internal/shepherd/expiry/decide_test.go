@@ -1,13 +1,16 @@
 package expiry
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 )
@@ -67,6 +70,8 @@ func TestWrongErasuresAreRefused(t *testing.T) {
 		{nil, []string{"c"}, "every point would be deleted"},
 		{[]string{"user"}, []string{"c"}, "incomplete"},
 		{[]string{"=1"}, []string{"c"}, "incomplete"},
+		{[]string{"user.=1"}, []string{"c"}, "is no field"},
+		{[]string{"a[x]=1"}, []string{"c"}, "is no field"},
 		{[]string{"user =1"}, []string{"c"}, "spaces"},
 		{[]string{"user= 1"}, []string{"c"}, "spaces"},
 		{[]string{"user=1", "user=2"}, []string{"c"}, "named twice"},
@@ -87,5 +92,73 @@ func TestWrongErasuresAreRefused(t *testing.T) {
 		list, err := ParseRecord([]byte(record))
 		assert.ErrorContains(t, err, why)
 		assert.Empty(t, list)
+	}
+}
+
+func TestWhichUnixTimesExpire(t *testing.T) {
+	t.Parallel()
+	expired, undated := ageFilters("at", "integer", time.Unix(1_700_000_000, 0))
+	text, err := json.Marshal([]any{expired, undated})
+	require.NoError(t, err)
+	assert.JSONEq(t, `[{
+		"should": [{"key": "at", "range": {"gte": 1e8, "lt": 1.7e9}}, {"key": "at", "range": {"gte": 1e12, "lt": 1.7e12}}],
+		"must_not": [{"key": "at", "range": {"gte": 1.7e9, "lt": 1e12}}, {"key": "at", "range": {"gte": 1.7e12, "lt": 1e15}}]
+	}, {"must_not": {"key": "at", "range": {"gte": 1e8, "lt": 1e15}}}]`, string(text))
+}
+
+func TestARetentionThatAnAliasHasLeftIsReported(t *testing.T) {
+	t.Parallel()
+	const (
+		retention = "retention: {field: at, keep: 1d}"
+		dated     = "{indexes: {at: datetime}, " + retention + "}"
+		onV1      = "collections: {v1: " + dated + "}\n"
+	)
+	promoted := map[string]string{"a": "v2", "a_previous": "v1"}
+	for name, c := range map[string]struct {
+		values   string
+		aliases  map[string]string
+		problems int
+	}{
+		"a promotion":         {onV1, promoted, 1},
+		"a declared alias":    {onV1 + "aliases: {a: {collection: v1, movable: true}}", map[string]string{"a": "v2"}, 1},
+		"a rollback":          {onV1, map[string]string{"a": "v1", "a_previous": "v1"}, 0},
+		"another alias":       {onV1, map[string]string{"b": "v2"}, 0},
+		"the alias has one":   {onV1 + "aliases: {a: {collection: v1, " + retention + "}}", promoted, 0},
+		"the new one has one": {"collections: {v1: " + dated + ", v2: " + dated + "}", promoted, 0},
+	} {
+		file, err := declaration.Parse([]byte(c.values))
+		require.NoError(t, err)
+		assert.Len(t, leftBehind(file, c.aliases), c.problems, name)
+	}
+}
+
+func TestWhenDeletesAreFinal(t *testing.T) {
+	t.Parallel()
+	for status, final := range map[clusterapi.ReplicaStatus]bool{
+		{Status: "green"}:                      true,
+		{Status: "grey"}:                       true,
+		{Status: "yellow"}:                     false,
+		{Status: "red"}:                        false,
+		{Status: "yellow", NoOptimizers: true}: true,
+		{Status: "green", Queue: clusterapi.UpdateQueue{Deferred: 1}}: false,
+	} {
+		assert.Equal(t, final, deletesAreFinal(status) == nil, "%+v", status)
+	}
+}
+
+func TestOnlyAnUnknownFieldMakesNoMatchAnError(t *testing.T) {
+	t.Parallel()
+	unknown, empty := Outcome{Unseen: []string{"user"}}, Outcome{Empty: true, Unseen: []string{"user"}}
+	for name, c := range map[string]struct {
+		outcomes []Outcome
+		fails    bool
+	}{
+		"another subject":         {[]Outcome{{}}, false},
+		"no points at all":        {[]Outcome{empty}, false},
+		"an unknown field":        {[]Outcome{unknown, empty}, true},
+		"known in one collection": {[]Outcome{unknown, {}}, false},
+		"all were the subject's":  {[]Outcome{{Points: 1, Unseen: unknown.Unseen}}, false},
+	} {
+		assert.Equal(t, c.fails, CheckFields(c.outcomes) != nil, name)
 	}
 }

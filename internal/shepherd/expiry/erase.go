@@ -1,122 +1,243 @@
 package expiry
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"net/http"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 )
 
-const recordVersion = 1
+// mostPasses bounds how often all replicas are read. Each pass but the last deletes what it finds.
+const mostPasses = 3
 
-// Erasure is one line of a record: the points to delete, again after each restore.
-type Erasure struct {
-	Version int       `json:"version"`
-	Time    time.Time `json:"time"`
-	// Where has the payload fields that must all match.
-	Where       map[string]string `json:"where"`
-	Collections []string          `json:"collections"`
+// Eraser deletes the points of subjects, and checks that no replica has any.
+type Eraser struct {
+	Peers clusterclient.Peers
+	// DryRun only counts the points.
+	DryRun bool
+	// Timeout bounds the wait for the optimizers of a collection.
+	Timeout time.Duration
+	// Waiting is told why a wait begins.
+	Waiting func(reason string)
 }
 
-// NewErasure parses conditions of the form FIELD=VALUE.
-func NewErasure(where, collections []string, now time.Time) (Erasure, error) {
-	e := Erasure{Version: recordVersion, Time: now.UTC().Truncate(time.Second), Where: map[string]string{}, Collections: collections}
-	for _, condition := range where {
-		field, value, _ := strings.Cut(condition, "=")
-		if field != strings.TrimSpace(field) || value != strings.TrimSpace(value) {
-			return e, fmt.Errorf("the condition %q has spaces around a part; write FIELD=VALUE", condition)
-		}
-		if _, twice := e.Where[field]; twice {
-			return e, fmt.Errorf("field %s is named twice; erase one subject at a time", field)
-		}
-		e.Where[field] = value
-	}
-	return e, e.validate()
+// Outcome is the result for one collection.
+type Outcome struct {
+	Points int
+	// Empty is true if the collection has no points. Unseen are the fields that have no index, and that no point has.
+	Empty  bool
+	Unseen []string
 }
 
-func (e Erasure) validate() error {
-	for field, value := range e.Where {
-		if field == "" || value == "" {
-			return fmt.Errorf("the condition %q is incomplete; write FIELD=VALUE", field+"="+value)
+// Check returns an error if the points of a collection may not be deleted now.
+func (e Eraser) Check(ctx context.Context, name string) error {
+	_, err := open(ctx, e.Peers.First(), name)
+	return err
+}
+
+// erasing is the work on one collection.
+type erasing struct {
+	Eraser
+	collection
+	matcher matcher
+	// points counts the points of the subjects, and read all that were judged.
+	points, read int
+	// doubtful is a point of the current pass that is undecidable.
+	doubtful *clusterapi.PointID
+}
+
+// Erase returns no error only if no replica has a point of the subjects, and no running optimization can bring one back.
+func (e Eraser) Erase(ctx context.Context, target Target) (Outcome, error) {
+	c, err := open(ctx, e.Peers.First(), target.Collection)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if c.hasNoShard() {
+		return Outcome{Empty: true}, nil
+	}
+	work := &erasing{Eraser: e, collection: c, matcher: newMatcher(target.Erasures)}
+	if e.DryRun {
+		err = work.countSubjects(ctx)
+	} else {
+		err = work.erase(ctx, target.Erasures)
+	}
+	return Outcome{Points: work.points, Empty: work.read == 0, Unseen: work.matcher.unseen(c.Indexes)}, err
+}
+
+func (w *erasing) countSubjects(ctx context.Context) error {
+	return w.search(ctx, w.readCollection, func(ids []clusterapi.PointID) error {
+		w.points += len(ids)
+		return nil
+	})
+}
+
+func (w *erasing) erase(ctx context.Context, erasures []Erasure) error {
+	for _, e := range erasures {
+		err := w.deleteByFilter(ctx, e.filter(w.collection))
+		// Strict mode refuses a filter without a fitting index. The passes over the replicas need none.
+		refused := w.strict != nil && clusterapi.HasStatus(err, http.StatusBadRequest)
+		if err != nil && !refused {
+			return err
 		}
 	}
-	switch {
-	case e.Version != recordVersion:
-		return fmt.Errorf("it has version %d; use the shepherd that wrote it", e.Version)
-	case len(e.Where) == 0:
-		return errors.New("without a condition, every point would be deleted; name the subject with --where FIELD=VALUE")
-	case len(e.Collections) == 0 || slices.Contains(e.Collections, ""):
-		return errors.New("a collection is missing; name each with --collection")
+	if err := w.confirm(ctx); err != nil {
+		return fmt.Errorf("%d points are deleted, but the erasure is not final: %w", w.points, err)
 	}
 	return nil
 }
 
-// ParseRecord reads all erasures of a record, so that a damaged one is refused before anything is deleted.
-func ParseRecord(text []byte) ([]Erasure, error) {
-	// Some editors and shells begin a file with a byte order mark.
-	lines := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
-	var list []Erasure
-	for {
-		e, err := readErasure(lines)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, fmt.Errorf("entry %d of the record, which must be JSON in UTF-8: %w", len(list)+1, err)
-		}
-		list = append(list, e)
+// deleteByFilter deletes at once what the server finds by itself, which is usually all.
+func (w *erasing) deleteByFilter(ctx context.Context, filter clusterapi.Object) error {
+	if filter == nil {
+		return nil
 	}
-	if len(list) == 0 {
-		return nil, errors.New("the record is empty; kubectl exec passes standard input only with -i")
-	}
-	return list, nil
-}
-
-func readErasure(lines *json.Decoder) (Erasure, error) {
-	var e Erasure
-	if err := lines.Decode(&e); err != nil {
-		return e, err
-	}
-	return e, e.validate()
-}
-
-// Erase deletes the subject's points from one collection, and checks that no replica has any. A dry run counts them.
-func (e Erasure) Erase(ctx context.Context, peers clusterclient.Peers, name string, dryRun bool) (points int, err error) {
-	c, err := open(ctx, peers.First(), name)
-	if err != nil {
-		return 0, err
-	}
-	filter := e.filter(c)
-	if dryRun || c.hasNoShard() {
-		return c.count(ctx, filter)
-	}
-	if points, err = c.delete(ctx, filter); err != nil {
-		return points, err
+	deleted, err := w.delete(ctx, filter)
+	w.points += deleted
+	// A filter without ids costs as many writes as the server estimates, which can exceed the whole limit.
+	if err != nil || w.strict.WriteRateLimit() > 0 {
+		return err
 	}
 	// A read misses the points that only another replica has, and those that prevent_unoptimized hides.
-	if err := c.peer.DeleteMatching(ctx, name, c.shardKeys, filter); err != nil {
-		return points, err
-	}
-	err = peers.EachSettledReplica(ctx, name, func(peer *clusterapi.Client, shard clusterapi.ShardID) error {
-		page, err := peer.ScrollReplica(ctx, name, shard, c.firstPage(filter))
+	return w.peer.DeleteMatching(ctx, w.name, w.shardKeys, filter)
+}
+
+// confirm reads all replicas until one whole pass finds no point of a subject.
+func (w *erasing) confirm(ctx context.Context) error {
+	for range mostPasses {
+		clean, err := w.pass(ctx)
 		if err != nil {
-			return err
+			return fmt.Errorf("%w; run the command again", err)
 		}
-		if len(page.Points) > 0 {
-			return fmt.Errorf("shard %d at %s has point %v of the subject", shard, peer.URL(), page.Points[0].ID)
+		if !clean {
+			continue
+		}
+		if w.doubtful != nil {
+			return fmt.Errorf("point %s has a rounded number, which may be the subject's value; "+
+				"delete the point, or store its value as a text, and run the command again", w.doubtful)
+		}
+		return nil
+	}
+	return fmt.Errorf("each of %d passes over the replicas found more points, or replicas moved; "+
+		"stop the subject's writes, and run the command again", mostPasses)
+}
+
+// replica is one peer's replica of a shard.
+type replica struct {
+	peer  *clusterapi.Client
+	shard clusterapi.ShardID
+}
+
+func (w *erasing) replicas(ctx context.Context) (list []replica, err error) {
+	err = w.Peers.EachSettledReplica(ctx, w.name, func(peer *clusterapi.Client, shard clusterapi.ShardID) error {
+		list = append(list, replica{peer, shard})
+		return nil
+	})
+	return list, err
+}
+
+// pass waits for the optimizers, and then deletes what the replicas still have. It is clean if they have nothing.
+func (w *erasing) pass(ctx context.Context) (clean bool, err error) {
+	replicas, err := w.replicas(ctx)
+	if err != nil {
+		return false, err
+	}
+	// What can be seen is deleted even if the wait fails.
+	unfinished := w.awaitOptimizers(ctx, replicas)
+	before := w.points
+	w.doubtful = nil
+	for _, r := range replicas {
+		if err := w.sweep(ctx, r); err != nil {
+			return false, err
+		}
+	}
+	if unfinished != nil {
+		return false, unfinished
+	}
+	now, err := w.replicas(ctx)
+	moved := slices.ContainsFunc(now, func(r replica) bool { return !slices.Contains(replicas, r) })
+	return w.points == before && !moved, err
+}
+
+// awaitOptimizers returns when each replica has been seen without an optimization. A delete during one is undone if that
+// is interrupted (qdrant#10364), but an optimization that begins later has the delete in its segments.
+func (w *erasing) awaitOptimizers(ctx context.Context, replicas []replica) error {
+	waiting, cancel := context.WithTimeout(ctx, w.Timeout)
+	defer cancel()
+	announced := false
+	for _, r := range replicas {
+		var last error
+		// The last status says more than the end of the wait.
+		_ = wait.Until(waiting, "the optimizers", wait.Options{Every: time.Second}, func(context.Context) error {
+			last = w.checkFinal(ctx, r)
+			if !errors.Is(last, errOptimizing) {
+				return nil
+			}
+			if !announced {
+				w.Waiting(fmt.Sprintf("%s: waiting up to %s, because %s", w.name, w.Timeout, last))
+				announced = true
+			}
+			return last
+		})
+		if last != nil {
+			return last
+		}
+	}
+	return nil
+}
+
+func (w *erasing) checkFinal(ctx context.Context, r replica) error {
+	status, err := r.peer.ReplicaStatus(ctx, w.name, r.shard)
+	if err != nil {
+		return err
+	}
+	if err := deletesAreFinal(status); err != nil {
+		return fmt.Errorf("shard %d at %s %w", r.shard, r.peer.URL(), err)
+	}
+	return nil
+}
+
+// sweep deletes the points of the subjects that one replica has. It names only that shard's key, because another key may
+// have another point with the same id.
+func (w *erasing) sweep(ctx context.Context, r replica) error {
+	read := func(ctx context.Context, request clusterapi.ScrollRequest) (clusterapi.Page, error) {
+		return r.peer.ScrollReplica(ctx, w.name, r.shard, request)
+	}
+	return w.search(ctx, read, func(ids []clusterapi.PointID) error {
+		for batch := range slices.Chunk(ids, w.writes.batch) {
+			err := w.writes.send(ctx, len(batch), func() error { return r.peer.DeletePoints(ctx, w.name, w.keyOf[r.shard], batch) })
+			if err != nil {
+				return err
+			}
+			w.points += len(batch)
 		}
 		return nil
 	})
-	if err != nil {
-		return points, fmt.Errorf("%d points are deleted, but the check of the replicas has failed: %w; run the command again", points, err)
-	}
-	return points, nil
+}
+
+// search reads the subjects' fields of all points, without a filter, and passes on the ids of their points in each page.
+func (w *erasing) search(ctx context.Context, read reader, found func(ids []clusterapi.PointID) error) error {
+	request := clusterapi.ScrollRequest{Limit: w.strict.MostIDs(batchSize), PayloadFields: w.matcher.selectors()}
+	return eachPage(ctx, read, request, func(points []clusterapi.Point) error {
+		w.read += len(points)
+		var ids []clusterapi.PointID
+		for _, point := range points {
+			whose, err := w.matcher.judge(point)
+			if err != nil {
+				return err
+			}
+			if whose == ofSubject {
+				ids = append(ids, point.ID)
+			}
+			if whose == undecidable {
+				w.doubtful = &point.ID
+			}
+		}
+		return found(ids)
+	})
 }

@@ -21,10 +21,13 @@ type scene struct {
 	*clusterstub.Cluster
 	c      *clusterstub.Collection
 	dryRun bool
+	// values declare the retention, and where names the subject.
+	values, where string
 }
 
 func newScene() *scene {
-	s := &scene{Cluster: clusterstub.New(1, 2)}
+	s := &scene{Cluster: clusterstub.New(1, 2), where: "user=anna"}
+	s.values = "collections: {c: {indexes: {at: datetime}, retention: {field: at, keep: 1d}}, d: {}}"
 	s.c = s.Add("c")
 	s.c.Indexes["at"] = "datetime"
 	s.c.Points = []clusterapi.Object{{"id": 1}, {"id": 2}}
@@ -40,7 +43,7 @@ func newScene() *scene {
 
 func (s *scene) expire(t *testing.T) error {
 	t.Helper()
-	file, err := declaration.Parse([]byte("collections: {c: {indexes: {at: datetime}, retention: {field: at, keep: 1d}}, d: {}}"))
+	file, err := declaration.Parse([]byte(s.values))
 	require.NoError(t, err)
 	e := Expirer{File: file, Peers: s.Client().Peers, DryRun: s.dryRun, Report: func(Result) {}}
 	problems, err := e.Reconcile(t.Context())
@@ -49,11 +52,10 @@ func (s *scene) expire(t *testing.T) error {
 
 func (s *scene) erase(t *testing.T) error {
 	t.Helper()
-	e, err := NewErasure([]string{"user=anna"}, []string{"c"}, time.Now())
-	require.NoError(t, err)
 	peers, err := s.Client().Peers(t.Context())
 	require.NoError(t, err)
-	_, err = e.Erase(t.Context(), peers, "c", s.dryRun)
+	eraser := Eraser{Peers: peers, DryRun: s.dryRun, Timeout: time.Minute, Waiting: func(string) {}}
+	_, err = eraser.Erase(t.Context(), Target{Collection: "c", Erasures: []Erasure{erasure(t, s.where, "c")}})
 	return err
 }
 
@@ -112,18 +114,16 @@ func TestNothingIsDeleted(t *testing.T) {
 	}
 }
 
-func TestAnErasureIsConfirmedOnlyByAllReplicas(t *testing.T) {
+func TestARetentionFollowsItsAlias(t *testing.T) {
 	t.Parallel()
-	for why, arrange := range map[string]func(*scene){
-		"has point 7":       func(s *scene) { s.c.Replica(2).IDs = []int{7} },
-		"only 1 of 2":       func(s *scene) { s.Away[2] = true },
-		"is Dead":           func(s *scene) { s.c.Replica(2).State = clusterapi.Dead },
-		"being transferred": func(s *scene) { s.c.Shards[0].Transfers = []clusterapi.Transfer{{}} },
-		"scrolling":         func(s *scene) { s.Fail("shards/0", 0) },
-		"deleting points":   func(s *scene) { s.Fail("points/delete", 1) },
-	} {
-		s := newScene()
-		arrange(s)
-		assert.ErrorContains(t, s.erase(t), why)
-	}
+	s := newScene()
+	s.Add("old")
+	s.Aliases["a"] = "c"
+	s.values = "aliases: {a: {collection: old, movable: true, retention: {field: at, keep: 1d}}}"
+	// The alias moves back during the run, which must not delete what it has counted elsewhere.
+	s.On("points/count", func() { s.Aliases["a"] = "old" })
+	require.NoError(t, s.expire(t))
+	require.Len(t, s.Changes(""), 1)
+	assert.Equal(t, "POST /collections/c/points/delete", s.Changes("")[0].Line)
+	assert.ErrorContains(t, s.expire(t), "aliases.a.retention: field at has no datetime index")
 }

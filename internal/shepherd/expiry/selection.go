@@ -12,9 +12,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// batchSize keeps each delete short, because the server blocks a shard's other writes meanwhile.
-const batchSize = 1000
-
 // collection reads and deletes points within the limits of its strict mode.
 type collection struct {
 	peer *clusterapi.Client
@@ -22,6 +19,8 @@ type collection struct {
 	clusterapi.Definition
 	strict    collectionconfig.Strict
 	shardKeys []json.RawMessage
+	keyOf     map[clusterapi.ShardID]json.RawMessage
+	writes    throttle
 }
 
 // open refuses a collection whose points a restore or the follower is writing.
@@ -41,11 +40,14 @@ func open(ctx context.Context, peer *clusterapi.Client, name string) (collection
 	for _, key := range keys {
 		distinct[string(key)] = key
 	}
+	strict := collectionconfig.StrictMode(d.Config)
 	return collection{
 		peer:       peer,
 		name:       name,
 		Definition: d,
-		strict:     collectionconfig.StrictMode(d.Config),
+		strict:     strict,
+		writes:     newThrottle(strict.WriteRateLimit()),
+		keyOf:      keys,
 		shardKeys:  slices.Collect(maps.Values(distinct)),
 	}, nil
 }
@@ -59,49 +61,71 @@ func (c collection) indexType(field string) any {
 	return collectionconfig.Index(c.Indexes[field])["type"]
 }
 
-func (c collection) firstPage(filter clusterapi.Object) clusterapi.ScrollRequest {
-	encoded, _ := json.Marshal(filter) // it has only texts, numbers and times
-	return clusterapi.ScrollRequest{Limit: c.strict.MostIDs(batchSize), Filter: encoded}
+// reader reads a page of a collection or of a replica.
+type reader func(context.Context, clusterapi.ScrollRequest) (clusterapi.Page, error)
+
+func (c collection) readCollection(ctx context.Context, request clusterapi.ScrollRequest) (clusterapi.Page, error) {
+	return c.peer.Scroll(ctx, c.name, request)
 }
 
-// scroll calls a function with each page of the ids that match, and returns how many it has accepted.
-func (c collection) scroll(ctx context.Context, filter clusterapi.Object, each func(ids []clusterapi.PointID) error) (n int, err error) {
-	request := c.firstPage(filter)
+// eachPage calls a function with each page that has points.
+func eachPage(ctx context.Context, read reader, request clusterapi.ScrollRequest, each func([]clusterapi.Point) error) error {
 	for {
-		page, err := c.peer.Scroll(ctx, c.name, request)
-		if err != nil {
-			return n, err
+		var page clusterapi.Page
+		err := whileLimited(ctx, func() (err error) {
+			page, err = read(ctx, request)
+			return err
+		})
+		if err != nil || len(page.Points) == 0 {
+			return err
 		}
-		if len(page.Points) == 0 {
-			return n, nil
+		if err := each(page.Points); err != nil {
+			return err
 		}
-		ids := make([]clusterapi.PointID, len(page.Points))
-		for i, point := range page.Points {
-			ids[i] = point.ID
-		}
-		if err := each(ids); err != nil {
-			return n, err
-		}
-		n += len(ids)
 		if page.Next == nil {
-			return n, nil
+			return nil
 		}
 		request.Offset = page.Next
 	}
 }
 
+// scroll calls a function with each page of the ids that match, and returns how many it has accepted.
+func (c collection) scroll(
+	ctx context.Context, filter clusterapi.Object, pageSize int, each func(ids []clusterapi.PointID) error,
+) (n int, err error) {
+	encoded, _ := json.Marshal(filter) // it has only texts, numbers and times
+	request := clusterapi.ScrollRequest{Limit: c.strict.MostIDs(pageSize), Filter: encoded}
+	err = eachPage(ctx, c.readCollection, request, func(points []clusterapi.Point) error {
+		ids := make([]clusterapi.PointID, len(points))
+		for i, point := range points {
+			ids[i] = point.ID
+		}
+		if err := each(ids); err != nil {
+			return err
+		}
+		n += len(ids)
+		return nil
+	})
+	return n, err
+}
+
 // count is exact, except for the whole of a collection whose strict mode refuses that.
-func (c collection) count(ctx context.Context, filter clusterapi.Object) (int, error) {
+func (c collection) count(ctx context.Context, filter clusterapi.Object) (n int, err error) {
 	exact := c.strict.AllowsExactCount()
-	if exact || filter == nil {
-		return c.peer.Count(ctx, c.name, filter, exact)
+	if !exact && filter != nil {
+		return c.scroll(ctx, filter, batchSize, func([]clusterapi.PointID) error { return nil })
 	}
-	return c.scroll(ctx, filter, func([]clusterapi.PointID) error { return nil })
+	err = whileLimited(ctx, func() (err error) {
+		n, err = c.peer.Count(ctx, c.name, filter, exact)
+		return err
+	})
+	return n, err
 }
 
 // delete repeats the filter beside the ids, so that a point stays that has changed since it was read.
 func (c collection) delete(ctx context.Context, filter clusterapi.Object) (int, error) {
-	return c.scroll(ctx, filter, func(ids []clusterapi.PointID) error {
-		return c.peer.DeleteMatching(ctx, c.name, c.shardKeys, clusterapi.Object{"must": []clusterapi.Object{{"has_id": ids}, filter}})
+	return c.scroll(ctx, filter, c.writes.batch, func(ids []clusterapi.PointID) error {
+		unchanged := clusterapi.Object{"must": []clusterapi.Object{{"has_id": ids}, filter}}
+		return c.writes.send(ctx, len(ids), func() error { return c.peer.DeleteMatching(ctx, c.name, c.shardKeys, unchanged) })
 	})
 }

@@ -459,6 +459,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_declarations_unmet", `, feature="tokens"`, "0x20 1x69")},
 		silent: []string{tend("shepherd_declarations_unmet", `, feature="tokens"`, "1x10 0x79")},
 	},
+	"ShepherdPointsUndated": {
+		fires:  []string{tend("shepherd_retention_undated_points", `, collection="chats"`, "3x600")},
+		silent: []string{tend("shepherd_retention_undated_points", `, collection="chats"`, "0x10 3x60 0x530")},
+	},
 	"ShepherdAuditNotShipped": {
 		fires:  []string{watch("shepherd_audit_lag_bytes", "", rising(1_000_000)), watch("shepherd_audit_dropped_bytes_total", "", "0x60 500x29")},
 		silent: []string{watch("shepherd_audit_lag_bytes", "", constant(100_000)) + watch("shepherd_audit_dropped_bytes_total", "", constant(500))},

@@ -2484,6 +2484,19 @@ spec:
         for: 30m
         labels:
           severity: warning
+      - alert: ShepherdPointsUndated
+        annotations:
+          description: The retention cannot read the date of {{ $value | humanize }} points,
+            so it keeps them for good.
+          runbook: /shepherd expire --plan counts them. Give them a date, or declare the
+            index that fits their dates.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPointsUndated.md
+          summary: Points of {{ $labels.collection }} have no date, and never expire
+        expr: max by (namespace, job, collection) (shepherd_retention_undated_points{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
       - alert: ShepherdCollectionNotIndexed
         annotations:
           description: Each search compares the query with {{ $value | humanize }} vectors,
