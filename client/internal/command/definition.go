@@ -8,7 +8,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -59,8 +58,6 @@ func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdran
 		delete(d.Collection.request.Metadata, metadata.Deferral)
 	}
 	d.Unknown = unknownSettings(info)
-	// Shepherd's memory of a declared alias would keep it from creating that alias for the copy.
-	maps.DeleteFunc(d.Collection.request.Metadata, func(key string, _ *qdrant.Value) bool { return strings.HasPrefix(key, "shepherd-alias-v1-") })
 	placement.SetPayload(d.Collection.request, placement.OfPayload(params))
 	for _, field := range slices.Sorted(maps.Keys(info.GetPayloadSchema())) {
 		index := info.GetPayloadSchema()[field]

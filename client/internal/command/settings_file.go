@@ -79,6 +79,9 @@ func readSettings(given, export string) (*settingsFile, error) {
 	}
 	// The exports of earlier releases have the marks.
 	removeShepherdMarks(f.Collection.request)
+	if given != "" { // the rows may be other data
+		delete(f.Collection.request.Metadata, originMark)
+	}
 	return f, nil
 }
 

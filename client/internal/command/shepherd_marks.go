@@ -14,6 +14,11 @@ const (
 	// followMark also begins the keys of the follower's records.
 	followMark  = "shepherd-follow-v1"
 	restoreMark = "shepherd-restore"
+	// aliasMark begins the keys that remember declared aliases. They would keep shepherd from creating an alias for a copy.
+	aliasMark = "shepherd-alias-v1-"
+	// originMark has the names from before a restore. Erasures of those collections cover a collection that has it, so it
+	// stays with the data.
+	originMark = "shepherd-origin-v1"
 )
 
 // removeShepherdMarks makes the request that of an ordinary collection. The optimizers of a standby's copy are off, and
@@ -23,7 +28,7 @@ func removeShepherdMarks(request *qdrant.CreateCollection) {
 		setOptimizerThreads(request, primaryThreads(mark.GetStringValue()))
 	}
 	maps.DeleteFunc(request.GetMetadata(), func(key string, _ *qdrant.Value) bool {
-		return key == restoreMark || strings.HasPrefix(key, followMark)
+		return key == restoreMark || strings.HasPrefix(key, followMark) || strings.HasPrefix(key, aliasMark)
 	})
 }
 

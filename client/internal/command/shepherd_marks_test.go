@@ -27,7 +27,8 @@ func TestACopyOfAStandbysCollectionIsAnOrdinaryOne(t *testing.T) {
 	settings, err := os.ReadFile("rows.jsonl.collection.json")
 	require.NoError(t, err)
 	assert.NotContains(t, string(settings), "shepherd-")
-	const mark = `"shepherd-follow-v1": {"string_value": "{\"threads\": null}"}, "owner":`
+	const mark = `"shepherd-follow-v1": {"string_value": "{\"threads\": null}"},
+		"shepherd-origin-v1": {"string_value": "[]"}, "owner":`
 	require.NoError(t, os.WriteFile("earlier.json", bytes.Replace(settings, []byte(`"owner":`), []byte(mark), 1), 0o600))
 	s.line("load rows.jsonl --collection earlier --settings earlier.json")
 
