@@ -2,6 +2,8 @@ package standby
 
 import (
 	"context"
+	"errors"
+	"net/http"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
@@ -23,6 +25,10 @@ func CheckNotFenced(ctx context.Context, peer *clusterapi.Client) error {
 	closed, err := gateClosed(ctx, peer)
 	if clusterapi.IsUnknownRoute(err) {
 		return nil // without that route, no fence can have been published
+	}
+	// The proxy passes that route only in a pair of regions, and refuses the writes itself if it is fenced.
+	if answer, ok := errors.AsType[*clusterapi.Error](err); ok && answer.Status == http.StatusForbidden {
+		return nil
 	}
 	if err != nil {
 		return err

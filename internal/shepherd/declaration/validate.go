@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 

@@ -94,12 +94,15 @@ func (n Names) cover(name string) (targets []Target) {
 	return targets
 }
 
-// Related returns the other names under which a backup may hold the collections that an erasure covers.
+// Related returns the other names under which a backup may hold the collections that an erasure covers. It leaves out the
+// names of restored copies, which may later belong to other data. A backup of such a copy has its former names.
 func (n Names) Related(e Erasure) (related []string) {
 	for _, name := range e.Collections {
-		related = append(related, n.synonyms(name)...)
-		for _, target := range n.cover(name) {
-			related = append(related, target.Collection)
+		for _, synonym := range n.synonyms(name) {
+			related = append(related, synonym)
+			if previous := n.Aliases[synonym+marks.PreviousSuffix]; previous != "" {
+				related = append(related, previous)
+			}
 		}
 	}
 	slices.Sort(related)

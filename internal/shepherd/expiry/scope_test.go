@@ -30,13 +30,13 @@ func TestWhichCollectionsAnErasureCovers(t *testing.T) {
 	t.Parallel()
 	for named, want := range map[string]struct{ covered, related, originals, gone string }{
 		"other":          {covered: "other"},
-		"docs":           {covered: "v2 v1 v0-restored v1-restored", related: "v0-restored v1 v1-restored v2"},
-		"v2":             {covered: "v2 v1 v0-restored v1-restored", related: "docs v0-restored v1 v1-restored"},
-		"v1":             {covered: "v1 v1-restored", related: "v1-restored"},
-		"chats":          {covered: "chats chats-restored", related: "chats-restored live"},
-		"live chats":     {covered: "chats chats-restored", related: "chats-restored"},
+		"docs":           {covered: "v2 v1 v0-restored v1-restored", related: "v1 v2"},
+		"v2":             {covered: "v2 v1 v0-restored v1-restored", related: "docs v1"},
+		"v1":             {covered: "v1 v1-restored"},
+		"chats":          {covered: "chats chats-restored", related: "live"},
+		"live chats":     {covered: "chats chats-restored"},
 		"chats-restored": {covered: "chats-restored", originals: "chats"},
-		"v0":             {covered: "v0-restored", related: "v0-restored"},
+		"v0":             {covered: "v0-restored"},
 		"deleted other":  {covered: "other", gone: "deleted"},
 	} {
 		e := erasure(t, "user=1", strings.Fields(named)...)
