@@ -19,7 +19,7 @@ import (
 func TestASetWaitsForComparisons(t *testing.T) {
 	t.Parallel()
 	shard := plan.ShardName{Collection: "c"}
-	recovered := consistency.State{Transfers: []consistency.Transfer{{Method: "snapshot", Received: plan.Received{Shard: shard, From: 101, To: 102, Stage: plan.Returned}}}}
+	recovered := consistency.State{Transfers: []consistency.Transfer{{Method: "snapshot", Received: plan.Received{Shard: shard, From: 101, To: 102, Stage: plan.Stale}}}}
 	unseen := consistency.State{Transfers: []consistency.Transfer{{Received: plan.Received{Shard: shard, To: 102, Stage: plan.Comparing}}}}
 	dead := consistency.State{Transfers: []consistency.Transfer{{Received: plan.Received{Shard: shard, To: 102, Stage: plan.Copying}}}}
 	temporaries := []plan.Temporary{{Shard: shard, From: 101, To: 102}}
