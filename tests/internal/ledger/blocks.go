@@ -80,11 +80,12 @@ func (c Config) blockValue(id uint64, payload map[string]json.RawMessage, vector
 	var fields int
 	var lastVector uint64
 	for seq := uint64(1); seq <= blockWrites; seq++ {
-		if !blockOperationOf(block, seq).setsPayload() {
+		switch {
+		case !blockOperationOf(block, seq).setsPayload():
 			lastVector = seq
-		} else if payload[fieldOf(seq)] == nil {
+		case payload[fieldOf(seq)] == nil:
 			return Value{Seq: seq, Torn: true}
-		} else {
+		default:
 			fields++
 		}
 		// Beside those fields, the payload has only blockField.
