@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -44,6 +45,10 @@ func (o *repairOptions) run(ctx context.Context, s *session, args []string) erro
 	var differing []compare.Saved
 	err = writeNew(o.save, s.Out, func(to io.Writer) (err error) {
 		differing, err = r.saveAll(ctx, shards, to)
+		// The file is new, and it would be in the way of the next attempt.
+		if err != nil && o.save != "-" {
+			err = errors.Join(err, os.Remove(o.save))
+		}
 		return err
 	})
 	if err != nil {
