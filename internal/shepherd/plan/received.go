@@ -60,7 +60,8 @@ func (d *draft) finishTransfer(s *shard, r Received, mayRepair bool) (repairs bo
 		s.doubted = append(s.doubted, r.To)
 	}
 	both := d.serves(s, r.From) && d.serves(s, r.To)
-	repairs = r.Stage == Stale && both && (mayRepair || d.isExtra(r))
+	atOnce := d.isExtra(r) || d.holdsUpDrain(s)
+	repairs = r.Stage == Stale && both && (mayRepair || atOnce)
 	switch {
 	case repairs:
 		d.do(s, Move{Kind: ReplicateShard, From: r.From, To: r.To, Overwrites: true, Why: WhyRepair})
@@ -87,6 +88,12 @@ func (d *draft) awaitsComparison(s *shard, r Received) bool {
 // isExtra reports whether a shard has all its required replicas without the received one. Its repair then costs no redundancy.
 func (d *draft) isExtra(r Received) bool {
 	return r.Why != "" || slices.Contains(d.goal.Temporaries, Temporary{Shard: r.Shard, From: r.From, To: r.To})
+}
+
+// holdsUpDrain reports whether a leaving peer has a replica of the shard that does not serve. It is dropped only after the
+// repair, and the cluster is not whole before that.
+func (d *draft) holdsUpDrain(s *shard) bool {
+	return slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return d.goal.Leaving[id] && !d.serves(s, id) })
 }
 
 // serves reports whether the peer is live and has an Active replica of the shard.
