@@ -49,7 +49,7 @@ type Config struct {
 	// BlockTargets are URLs of the REST API, without TLS. With them, another writer updates 500 points with each request,
 	// BlockRate times a second. Without shepherd's repairs, a transfer can make the verdict bad then.
 	BlockTargets []string
-	BlockRate    float64 // 3
+	BlockRate    float64 // 1
 	APIKey       string
 	// TLS encrypts the connections unless it is nil.
 	TLS *tls.Config
@@ -81,7 +81,7 @@ func (c Config) withDefaults() Config {
 	c.Readers = cmp.Or(c.Readers, 2)
 	c.IDs = cmp.Or(c.IDs, 64)
 	c.Rate = cmp.Or(c.Rate, 10)
-	c.BlockRate = cmp.Or(c.BlockRate, 3)
+	c.BlockRate = cmp.Or(c.BlockRate, 1)
 	c.RetryFor = cmp.Or(c.RetryFor, 30*time.Second)
 	c.PerTry = cmp.Or(c.PerTry, 5*time.Second)
 	c.Settle = cmp.Or(c.Settle, 20*time.Second)
