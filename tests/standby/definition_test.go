@@ -18,6 +18,7 @@ import (
 func TestOneCollectionAndItsHalts(t *testing.T) {
 	t.Parallel()
 	p := follow(t, startRegion(t, 1), startRegion(t, 1))
+	p.from.awaitPeerMetadata(t)
 	p.from.create(t, "c", 1, 1)
 	p.catchUp(t, "c")
 	whole := p.collection("c").Bytes

@@ -59,6 +59,19 @@ func startRegion(t testing.TB, n int, env ...string) *region {
 	return r
 }
 
+// awaitPeerMetadata waits until each new server has proposed its version, which it does once the consensus is idle.
+// That entry changes the commit, so the cycle after it is not incremental.
+func (r *region) awaitPeerMetadata(t *testing.T) {
+	t.Helper()
+	eventually(t, "the metadata of the peers", func(context.Context) error {
+		telemetry, _ := r.Call(t, "GET", "/telemetry?details_level=3", "").(map[string]any)
+		if known := object(telemetry).Child("cluster").Child("peer_metadata"); len(known) < len(r.Servers) {
+			return fmt.Errorf("the consensus has that of %d peers", len(known))
+		}
+		return nil
+	})
+}
+
 func must[T any](value T, err error) func(testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
