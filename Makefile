@@ -196,7 +196,7 @@ test: $(if $(named),test-all,test-short) ## Run the unit and render tests, witho
 # Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
 # or kubectl. slowtest.Skip marks single tests in the others.
 SLOW := ./tests/gate ./tests/publish ./internal/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
-  ./internal/local/helm ./internal/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues
+  ./internal/local/helm ./internal/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
 # Prints the packages whose code or tests start a goroutine.
@@ -224,11 +224,11 @@ test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pa
 # These have no concurrency of their own. With the race detector, Helm and Prometheus take minutes to compile, and
 # the random clusters of internal/shepherd/plan ten times as long.
 # internal/local/helm and internal/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
-# although internal/local/up has concurrency. tests/standby spends its time in real servers, and the tests beside the
-# follower run with the race detector.
+# although internal/local/up has concurrency. tests/standby and tests/sequences spend their time in real servers, and
+# the tests beside the follower run with the race detector.
 WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
-  ./internal/shepherd/plan/... ./tests/standby/...
+  ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/...
 test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tests that never use the race detector: of the chart, the documents and shepherd's plans (RUN=pattern).
 	@$(call gotest,render,-timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \
 	$(SUMMARY) $(RESULTS)/render.json
@@ -280,6 +280,13 @@ soak: preflight-e2e tools image ## Run random disruptions on a kind cluster for 
 	@export E2E_SUITE=soak SOAK_SEED=$(SEED) SOAK_MINUTES=$(MINUTES); \
 	$(call gotest,soak,-tags e2e -timeout $$(($(MINUTES) + 60))m -run '^TestSoak$$' ./tests/e2e/...,); \
 	$(SUMMARY) -table $(RESULTS)/soak.json
+
+.PHONY: test-sequences
+test-sequences: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),standard-verbose)
+test-sequences: $(gotestsum) ## Run random sequences of commands on two regions for MINUTES, and check aliases and tokens against a model. SEED=number repeats one. Needs QDRANT_BIN and make programs.
+	@export SEQUENCES_SEED=$(SEED) SEQUENCES_MINUTES=$(MINUTES); \
+	$(call gotest,sequences,-timeout $$(($(MINUTES) + 60))m ./tests/sequences,); \
+	$(SUMMARY) $(RESULTS)/sequences.json
 
 .PHONY: bench
 bench: $(helm) ## Run the benchmark for an hour and write docs/benchmark.md. ARGS="--tier quick" writes to artifacts/bench only. Needs QDRANT_BIN or Docker.

@@ -1,5 +1,5 @@
-# Checks that take too long for every change: the oldest and newest versions, fuzzing, the slow tests, arm64 and
-# security scans.
+# Checks that take too long for every change: the oldest and newest versions, fuzzing, random sequences, the slow
+# tests, arm64 and security scans.
 name: nightly
 on:
   schedule:
@@ -77,6 +77,19 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with: {name: fuzz, path: '**/testdata/fuzz/', if-no-files-found: ignore}
+  sequences:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    env:
+      QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+      - run: make qdrant-binary
+      - run: make programs
+      - run: make test-sequences MINUTES=60
   test-all:
     strategy:
       fail-fast: false
