@@ -118,7 +118,7 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 	if err != nil {
 		return err
 	}
-	if err := standby.Leader.SetMetadata(ctx, marks.AdoptDeclarations, "true"); err != nil {
+	if err := p.requestAdoption(ctx, standby); err != nil {
 		return err
 	}
 	if err := p.setPhase(ctx, standby, Promoting); err != nil {
@@ -137,6 +137,20 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 	}
 	p.board.forgetAll()
 	return p.setPhase(ctx, standby, Promoted)
+}
+
+// requestAdoption makes tend take the declarations as it finds them. That includes the absence of any tokens: a Secret
+// may still hold one that the primary has revoked by deleting their collection.
+func (p promoter) requestAdoption(ctx context.Context, standby observation) error {
+	declaresTokens := len(p.Declarations["auth.tokens"]) > 0
+	if declaresTokens && !standby.has(marks.TokenCollection) {
+		// tend sets the replication factor of its own values afterwards.
+		request := marks.TokenCollectionRequest(min(p.Peers, 2), true)
+		if err := standby.Leader.CreateCollection(ctx, marks.TokenCollection, request); err != nil {
+			return err
+		}
+	}
+	return standby.Leader.SetMetadata(ctx, marks.AdoptDeclarations, "true")
 }
 
 // settleAll returns the recovery points of the shards of each copy.

@@ -71,6 +71,15 @@ func TestPromotions(t *testing.T) {
 		require.NoError(s.t, s.promote(Promotion{}))
 		s.requirePromoted()
 	})
+	play(t, "declared tokens without a copy of their ids stay revoked", func(s *scene) {
+		s.Declarations = Declarations{"auth.tokens": {"app.collections": "digest"}}
+		require.NoError(s.t, s.promote(Promotion{Force: true}))
+		assert.Len(s.t, s.to.Changes(`PUT /collections/shepherd-tokens.*"shepherd-adopt":true`), 1)
+	})
+	play(t, "without declared tokens, no collection is created for them", func(s *scene) {
+		require.NoError(s.t, s.promote(Promotion{Force: true}))
+		s.requireNone("shepherd-tokens")
+	})
 	play(t, "an ignored shard stays as it is", func(s *scene) {
 		s.copied().Replica(11).Version = 1
 		s.copied().Replica(12).State = clusterapi.Dead

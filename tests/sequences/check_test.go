@@ -19,7 +19,7 @@ func (w *world) check() {
 		w.checkToken(signed, name)
 	}
 	for name, signed := range w.inUse {
-		require.Equal(w.t, w.values.tokens[name].rights, w.rightsOf(signed), "the rights of the token that %s holds", name)
+		require.Equal(w.t, w.values.tokens[name].rights, w.rightsOf(w.primary, signed), "the rights of the token that %s holds", name)
 	}
 }
 
@@ -51,7 +51,7 @@ func (w *world) served(peer *clusterapi.Client, alias string) map[uint64]int {
 
 // checkToken requires that a token allows no more than is declared now, for no longer, and nothing once it is revoked.
 func (w *world) checkToken(signed, name string) {
-	has := token{rights: w.rightsOf(signed), lifeDays: w.lifeDaysOf(signed)}
+	has := token{rights: w.rightsOf(w.primary, signed), lifeDays: w.lifeDaysOf(signed)}
 	if !has.declared() {
 		return
 	}
@@ -61,8 +61,8 @@ func (w *world) checkToken(signed, name string) {
 	require.False(w.t, declared.revokes(has), "a token of %s has %+v, which is more than the declared %+v", name, has, declared)
 }
 
-func (w *world) rightsOf(signed string) (rights [2]right) {
-	api := clusterapi.New(w.primary.Servers[0].URL(), signed)
+func (w *world) rightsOf(r *region, signed string) (rights [2]right) {
+	api := clusterapi.New(r.Servers[0].URL(), signed)
 	for i, alias := range declaredAliases {
 		_, err := api.Scroll(w.t.Context(), alias, clusterapi.ScrollRequest{Limit: 1})
 		if !w.allowed(err) {

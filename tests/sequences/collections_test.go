@@ -34,7 +34,7 @@ func (w *world) apply() bool {
 		movesBack := alias == "docs" && w.aliases[alias] != "" && w.aliases[alias] != declared
 		if beginsAnew || movesBack {
 			w.aliases[alias] = declared
-			w.replayIsDue()
+			w.replayIsDue(alias)
 		}
 	}
 	return succeeded
@@ -47,15 +47,17 @@ func (w *world) promote() bool {
 		return false
 	}
 	from, to := w.aliases["chats"], oneOf(w, candidates...)
-	if from != "" && !w.oneIn(4) {
+	copies := from != "" && !w.oneIn(4)
+	if copies {
 		to = w.newName("chats", "copy")
 		require.True(w.t, w.vector("copy", from, to))
 		w.collections[to] = maps.Clone(w.collections[from])
-	} else {
-		w.replayIsDue()
 	}
 	if !w.vector("promote", to, "--alias=chats", "--recall=0", "--allow-degenerate") {
 		return false
+	}
+	if !copies {
+		w.replayIsDue("chats")
 	}
 	if from != "" && from != to {
 		w.aliases["chats_previous"] = from
@@ -127,7 +129,7 @@ func (w *world) restore() bool {
 			w.aliases[alias] = as
 		}
 	}
-	w.replayIsDue()
+	w.replayIsDue(familyOf(name))
 	if w.oneIn(2) {
 		w.primary.settle()
 		w.replay()

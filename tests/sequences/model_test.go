@@ -88,9 +88,11 @@ func newModel() model {
 }
 
 // replayIsDue is for the steps after which the documents ask for a replay of the erasures.
-func (m model) replayIsDue() {
+func (m model) replayIsDue(families ...string) {
 	for s := range m.erased {
-		m.erased[s] = false
+		if slices.Contains(families, s.family) {
+			m.erased[s] = false
+		}
 	}
 }
 

@@ -74,6 +74,18 @@ func TestSequences(t *testing.T) {
 	}
 }
 
+// Removing the last token deletes the collection of the ids, and the standby's Secret still has that token.
+func TestAFailoverRevivesNoRemovedToken(t *testing.T) {
+	slowtest.Skip(t)
+	w := newWorld(t, nil, 1)
+	w.tend(w.standby)
+	w.values = values{keepDays: w.values.keepDays}
+	w.upgrade(w.primary, w.values)
+	require.True(t, w.cycle())
+	w.failOverWith(w.standby.values)
+	w.check()
+}
+
 func setting(t *testing.T, variable string) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)

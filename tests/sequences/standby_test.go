@@ -49,6 +49,9 @@ func (w *world) cycle() bool {
 	}
 	w.copied = new(w.clone())
 	w.checkAliases(w.standby)
+	for signed := range w.revoked {
+		require.Zero(w.t, w.rightsOf(w.standby, signed), "the rights of a revoked token in %s", w.standby.name)
+	}
 	return true
 }
 
@@ -76,11 +79,16 @@ func (w *world) rejoin() bool {
 	defer cancel()
 	require.NoError(w.t, w.follower().Rejoin(ctx, nil, true, w.say))
 	w.standby.settle()
-	if stale := w.onlyOnStandby(); len(stale) > 0 && !w.oneIn(4) {
+	stale := w.onlyOnStandby()
+	if len(stale) > 0 && w.oneIn(4) {
+		return w.cycle()
+	}
+	if len(stale) > 0 {
 		require.NoError(w.t, w.follower().Rejoin(ctx, stale, true, w.say))
 		w.standby.settle()
 	}
-	return w.cycle()
+	require.True(w.t, w.cycle(), "the follower has not resumed after the rejoin")
+	return true
 }
 
 func (w *world) promoteStandby(p standby.Promotion) error {
@@ -111,23 +119,30 @@ func (w *world) switchOver() bool {
 	return true
 }
 
-// failOver loses what the last cycle has not copied. As the runbook says, the new primary gets the values in force.
+// failOver gives the new primary the values in force, as the runbook says, or leaves it its own.
 func (w *world) failOver() bool {
 	if w.copied == nil && !w.rejoin() {
 		return false
 	}
+	w.failOverWith(oneOf(w, w.values, w.standby.values))
+	return true
+}
+
+// failOverWith loses what the last cycle has not copied.
+func (w *world) failOverWith(v values) {
 	w.primary.Close()
 	require.NoError(w.t, w.promoteStandby(standby.Promotion{Force: true}))
 	w.primary, w.standby = w.standby, w.primary
 	w.contents = *w.copied
 	w.copied = nil
-	w.replayIsDue()
-	w.primary.setValues(w.values)
+	w.replayIsDue(declaredAliases...)
+	w.note("%s gets the values %+v", w.primary.name, v)
+	w.values = v
+	w.primary.setValues(v)
 	w.setRole(w.primary, false)
 	w.redeliverTokens()
 	w.standby.restart()
 	w.setRole(w.standby, true)
-	return true
 }
 
 // collectionsOf returns the collections of the applications, in order.

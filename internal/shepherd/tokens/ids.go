@@ -13,14 +13,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 )
 
-// formatKey in the metadata of marks.TokenCollection has the version of its format: a point for each token that is not
-// revoked, whose id is in the payload too, beside the token's name, revision, access and lifetime. The lifetime is in
-// seconds, with 0 for never, and earlier releases have not recorded it.
-const (
-	formatKey     = "shepherd-tokens"
-	formatVersion = "v1"
-)
-
 // ownCollection returns the configuration of the collection; nil if there is none.
 func ownCollection(ctx context.Context, peer *clusterapi.Client) (clusterapi.Object, error) {
 	names, err := peer.Collections(ctx)
@@ -34,7 +26,7 @@ func ownCollection(ctx context.Context, peer *clusterapi.Client) (clusterapi.Obj
 	if err != nil {
 		return nil, err
 	}
-	if collectionconfig.Metadata(d.Config)[formatKey] != formatVersion {
+	if !marks.HasTokenFormat(d.Config) {
 		return nil, fmt.Errorf("collection %s is not of this shepherd; copy its points elsewhere, and delete it", marks.TokenCollection)
 	}
 	return d.Config, nil
@@ -61,14 +53,7 @@ func openRegistry(
 // prepareCollection creates the collection if it is missing, and keeps its replication factor.
 func prepareCollection(ctx context.Context, peer *clusterapi.Client, config clusterapi.Object, replicas int) error {
 	if config == nil {
-		return peer.CreateCollection(ctx, marks.TokenCollection, clusterapi.Object{
-			"vectors":                  clusterapi.Object{},
-			"shard_number":             1,
-			"replication_factor":       replicas,
-			"write_consistency_factor": 1,
-			"strict_mode_config":       clusterapi.Object{"enabled": false},
-			"metadata":                 clusterapi.Object{formatKey: formatVersion},
-		})
+		return peer.CreateCollection(ctx, marks.TokenCollection, marks.TokenCollectionRequest(replicas, false))
 	}
 	if collectionconfig.ReplicationFactor(config) == replicas {
 		return nil

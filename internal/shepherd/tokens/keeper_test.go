@@ -39,7 +39,7 @@ func newScene(t *testing.T) *scene {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "q-token-app"}, Data: map[string][]byte{Entry: []byte(token)}}
 	s := &scene{t: t, cluster: clusterstub.New(1), api: fake.NewSimpleClientset(secret)}
 	s.ids = s.cluster.Add(marks.TokenCollection)
-	s.ids.Metadata()[formatKey] = formatVersion
+	s.ids.Metadata()[marks.TokenFormatKey] = marks.TokenFormatVersion
 	s.ids.Points = []clusterapi.Object{{"id": "old", "payload": clusterapi.Object{
 		"name": "app", "revision": 1, "access": accessOf(reading(1)), "lifetime": 30 * 24 * 3600,
 	}}}
