@@ -122,14 +122,23 @@ func (stop waitingStop) waitsFor(f Snapshot, t plan.Temporary) bool {
 	return t.From == stop.peer && transferred
 }
 
+// waitsForMove reports whether the other end of a move is no second replica for a stop: a source is about to be dropped,
+// and a receiver may have missed updates. For the move back from a temporary replica, see waitsFor.
+func (stop waitingStop) waitsForMove(r plan.Received) bool {
+	if r.Why == "" {
+		return false
+	}
+	sends := r.From == stop.peer && r.Why != plan.WhyRestart
+	return sends || r.To == stop.peer
+}
+
 // answerStops lets the pods stop for which nothing is left to copy or to compare.
 func answerStops(f Snapshot, stops []waitingStop, moves []plan.Move) (tasks []Task) {
 	for _, stop := range stops {
 		planned := slices.ContainsFunc(moves, func(m plan.Move) bool { return m.Why == plan.WhyRestart && m.From == stop.peer })
 		pending := slices.ContainsFunc(f.Comparisons.Temporaries, func(t plan.Temporary) bool { return stop.waitsFor(f, t) })
-		// The source of a move is about to be dropped, so it is no second replica.
-		receives := slices.ContainsFunc(f.Comparisons.Received(), func(r plan.Received) bool { return r.To == stop.peer && r.Why != "" })
-		if planned || pending || stop.refusal == "" && (receives || stop.disputed) {
+		unsettled := stop.disputed || slices.ContainsFunc(f.Comparisons.Received(), stop.waitsForMove)
+		if planned || pending || stop.refusal == "" && unsettled {
 			continue
 		}
 		text := describe("letting pod %s stop: each of its shards has another replica", stop.pod.Name)

@@ -92,6 +92,12 @@ func TestAStopIsNotAnsweredWhileItsShardsAreUnsettled(t *testing.T) {
 				Shard: plan.ShardName{Collection: "c", Shard: shard.ID}, From: 102, To: 101, Why: plan.WhyDrain, Stage: plan.Comparing,
 			}}}
 		},
+		"the other replica is the uncompared receiver of a move": func(f *Snapshot, shard *topology.Shard) {
+			shard.Replicas = append(shard.Replicas, topology.Replica{Peer: 102, State: clusterapi.Active})
+			f.Comparisons.Transfers = []consistency.Transfer{{Method: clusterapi.StreamRecords, Received: plan.Received{
+				Shard: plan.ShardName{Collection: "c", Shard: shard.ID}, From: 101, To: 102, Why: plan.WhyBalance, Stage: plan.Comparing,
+			}}}
+		},
 	} {
 		s := wellScene(3)
 		s.Factor = 1

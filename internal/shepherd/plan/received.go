@@ -90,10 +90,10 @@ func (d *draft) isExtra(r Received) bool {
 	return r.Why != "" || slices.Contains(d.goal.Temporaries, Temporary{Shard: r.Shard, From: r.From, To: r.To})
 }
 
-// holdsUpDrain reports whether a leaving peer has a replica of the shard that does not serve. It is dropped only after the
-// repair, and the cluster is not whole before that.
+// holdsUpDrain reports whether a leaving peer has a replica of the shard. That is dropped only after the repair, and the
+// cluster may not be whole before the peer has left.
 func (d *draft) holdsUpDrain(s *shard) bool {
-	return slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return d.goal.Leaving[id] && !d.serves(s, id) })
+	return slices.ContainsFunc(peersOf(s), func(id clusterapi.PeerID) bool { return d.goal.Leaving[id] })
 }
 
 // serves reports whether the peer is live and has an Active replica of the shard.

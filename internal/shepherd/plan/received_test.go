@@ -31,6 +31,10 @@ func TestWhenAStaleReplicaIsOverwritten(t *testing.T) {
 			name: "no write has failed on that peer yet", peers: "1 2 3-", shards: "a/2: 1,2,3",
 			leaving: []clusterapi.PeerID{3}, want: repair,
 		},
+		{
+			name: "the drain has left another shard with fewer replicas than peers", peers: "1 2 3", shards: "a/3: 1,2,3 1,2",
+			leaving: []clusterapi.PeerID{3}, want: repair,
+		},
 		{name: "a peer that stays has a Dead replica", peers: "1 2 3-", shards: "a/3: 1,2,3d", want: nothing},
 	} {
 		t.Run(test.name, func(t *testing.T) {
