@@ -10,6 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
@@ -52,7 +53,15 @@ func (a applications) standbyReport(ctx context.Context) (standby.Report, error)
 		return standby.Report{}, err
 	}
 	report := standby.Report{Declarations: a.declared.Digests()}
-	for shard := range consistency.Parse(state[consistency.Key]).Differing() {
+	comparisons := consistency.Parse(state[consistency.Key])
+	differing := comparisons.Differing()
+	for _, r := range comparisons.Received() {
+		// A primary that is being switched repairs nothing, so the promotion has to compare all its new replicas.
+		if r.Stage == plan.Stale || a.isStandby() {
+			differing[r.Shard] = true
+		}
+	}
+	for shard := range differing {
 		report.Differing = append(report.Differing, fmt.Sprintf("%s/%d", shard.Collection, shard.Shard))
 	}
 	slices.Sort(report.Differing)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
@@ -52,18 +53,28 @@ func TestTendWritesNoPointsOnAStandby(t *testing.T) {
 func TestAPrimaryKeepsReportingToItsStandby(t *testing.T) {
 	t.Parallel()
 	found := consistency.State{Differences: []consistency.Difference{{Shard: plan.ShardName{Collection: "c", Shard: 2}}}}
+	for shard, stage := range map[clusterapi.ShardID]plan.Stage{3: plan.Stale, 4: plan.Comparing} {
+		received := plan.Received{Shard: plan.ShardName{Collection: "c", Shard: shard}, From: 1, To: 2, Stage: stage}
+		found.Transfers = append(found.Transfers, consistency.Transfer{Received: received, Method: clusterapi.StreamRecords})
+	}
+	options := &tendOptions{roleFlags: roleFlags{role: "primary"}}
 	state := &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "state"}, Data: map[string]string{consistency.Key: found.String()},
 	}
 	declared, err := declaration.Parse([]byte("aliases: {a: {collection: c}}"))
 	require.NoError(t, err)
 	service := applications{
-		tendOptions: &tendOptions{roleFlags: roleFlags{role: "primary"}}, declared: declared,
+		tendOptions: options, declared: declared,
 		client: kube.New(fake.NewSimpleClientset(state), kube.Names{Namespace: "n", State: "state"}),
 	}.writeGate()
 	assert.False(t, service.Unused, "an unused service ends after its first pass")
 	gate, _ := service.Reconciler.(standby.WriteGate)
 	report, err := gate.Report(t.Context())
 	require.NoError(t, err)
-	assert.Equal(t, standby.Report{Declarations: declared.Digests(), Differing: []string{"c/2"}}, report)
+	assert.Equal(t, standby.Report{Declarations: declared.Digests(), Differing: []string{"c/2", "c/3"}}, report)
+
+	options.role = "standby"
+	report, err = gate.Report(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, []string{"c/2", "c/3", "c/4"}, report.Differing, "during a switch, an uncompared replica counts too")
 }
