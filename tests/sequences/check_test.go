@@ -19,7 +19,8 @@ func (w *world) check() {
 		w.checkToken(signed, name)
 	}
 	for name, signed := range w.inUse {
-		require.Equal(w.t, w.values.tokens[name].rights, w.rightsOf(w.primary, signed), "the rights of the token that %s holds", name)
+		declared := w.observable(w.values.tokens[name].rights)
+		require.Equal(w.t, declared, w.rightsOf(w.primary, signed), "the rights of the token that %s holds", name)
 	}
 }
 
@@ -74,10 +75,20 @@ func (w *world) rightsOf(r *region, signed string) (rights [2]right) {
 			rights[i] = write
 		}
 	}
+	return w.observable(rights)
+}
+
+// observable leaves out the right to write to an alias that is gone. The server first checks that a token names the
+// alias, then looks for the collection, and only then checks that right.
+func (m model) observable(rights [2]right) [2]right {
+	for i, alias := range declaredAliases {
+		if m.aliases[alias] == "" {
+			rights[i] = min(rights[i], read)
+		}
+	}
 	return rights
 }
 
-// allowed counts an alias that is gone, because the server checks the token before it looks for the collection.
 func (w *world) allowed(err error) bool {
 	if clusterapi.HasStatus(err, http.StatusUnauthorized) || clusterapi.HasStatus(err, http.StatusForbidden) {
 		return false
