@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -13,18 +14,12 @@ const ForCopies Reason = protocol.HeldForCopies
 
 func (c StopCase) copyDeadline() time.Duration { return min(c.Limits.CopyWait, c.waiver()) }
 
-// ShardRef names a shard.
-type ShardRef struct {
-	Collection string
-	Shard      clusterapi.ShardID
-}
-
 // noteOnlyReplicas adds the shards whose only replica is on a peer to a set.
-func noteOnlyReplicas(set map[ShardRef]bool, p topology.ClusterState, peer clusterapi.PeerID) {
+func noteOnlyReplicas(set map[plan.ShardName]bool, p topology.ClusterState, peer clusterapi.PeerID) {
 	for _, r := range p.Replicas(peer) {
 		shard, _ := p.Shard(r.Collection, r.Shard)
 		if len(shard.Replicas) == 1 {
-			set[ShardRef{r.Collection, r.Shard}] = true
+			set[plan.ShardName{Collection: r.Collection, Shard: r.Shard}] = true
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -22,7 +23,7 @@ type stop struct {
 	told   asked // the latest answers of the API server
 	fenced bool
 	// wereOnly is StopCase.WereOnly.
-	wereOnly map[ShardRef]bool
+	wereOnly map[plan.ShardName]bool
 	// permitted is true if the pod holds the stop permit, which it last took at renewed.
 	permitted bool
 	renewed   time.Time
@@ -249,7 +250,7 @@ func (w *watcher) gather(ctx context.Context, s *stop, reports bool) StopCase {
 	fenced, _ := w.fence.Fenced()
 	s.fenced = s.fenced || fenced
 	if s.wereOnly == nil {
-		s.wereOnly = map[ShardRef]bool{}
+		s.wereOnly = map[plan.ShardName]bool{}
 	}
 	noteOnlyReplicas(s.wereOnly, s.picture, seen.self.Peer)
 	return StopCase{

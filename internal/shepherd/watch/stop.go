@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -86,7 +87,7 @@ type StopCase struct {
 	// Permitted is true if the pod holds the stop permit.
 	Permitted bool
 	// WereOnly are the shards whose only replica was on this peer at any time during this stop.
-	WereOnly map[ShardRef]bool
+	WereOnly map[plan.ShardName]bool
 	// ListsOnly is true if the peers were not asked for their shards. Nothing is released on such a picture.
 	ListsOnly bool
 }
@@ -141,59 +142,6 @@ func (c StopCase) deadline() (StopVerdict, bool) {
 		return StopVerdict{}, false
 	}
 	return release(GraceEnds, "the grace period ends in %s: stopping, %s", max(0, c.grace()-c.Held), c.givenUp()), true
-}
-
-// limit returns how long the hold of ordinal 0 may last.
-func (c StopCase) limit() time.Duration { return max(0, c.grace()-StopTime) }
-
-// lastStretch returns the last part of the limit, in which each pod has a last moment of its own: the grace periods of
-// pods that were deleted together end together, and all would stop at once. It is half a permit long: a pod that
-// waited for its turn is gone before, even if each turn began a little late.
-func (c StopCase) lastStretch() time.Duration { return min(c.Limits.PermitFor, c.limit()) / 2 }
-
-// lastMoment returns how long the hold of this pod may last. The highest ordinal goes first, as in a rollout.
-func (c StopCase) lastMoment() time.Duration {
-	return c.limit() - c.lastStretch()*time.Duration(c.Ordinal)/time.Duration(c.pods())
-}
-
-// waiver returns when a pod stops waiting for anything but its turn.
-func (c StopCase) waiver() time.Duration { return min(c.Limits.MaxWait, c.limit()-c.lastStretch()) }
-
-// turn returns how long the turn of a pod lasts while nobody can have the permit.
-func (c StopCase) turn() time.Duration {
-	return min(c.Limits.PermitFor, (c.limit()-c.lastStretch()-c.waiver())/time.Duration(c.pods()))
-}
-
-// pods returns how many pods may stop at the same time.
-func (c StopCase) pods() int {
-	pods := max(c.StatefulSet.Replicas, c.Ordinal+1)
-	for _, member := range c.Picture.Members {
-		pods = max(pods, member.Ordinal+1)
-	}
-	return pods
-}
-
-// grace returns the time that the pod has to stop. A deletion can set a shorter grace period than the pod's.
-func (c StopCase) grace() time.Duration {
-	if given := c.OwnPod.DeletionGrace; c.OwnPod.Deleting && given > 0 {
-		return min(given, c.Limits.Grace)
-	}
-	return c.Limits.Grace
-}
-
-// givenUp describes what a stop loses if its hold runs out of time.
-func (c StopCase) givenUp() string {
-	shards, voters := c.lastCopy(), c.noMajority()
-	switch {
-	case shards != "" && voters != "":
-		return "although " + shards + ", and " + voters
-	case shards != "" || voters != "":
-		return "although " + shards + voters
-	case !c.Picture.Joined(c.Self.Peer):
-		return "although the server has not been observed together with its peers"
-	default:
-		return "although it still waits; each of its shards has an Active replica on another peer"
-	}
 }
 
 // atOnce handles the cases in which waiting helps nobody.
@@ -352,72 +300,6 @@ func (c StopCase) restart() StopVerdict {
 	}
 }
 
-// waitsForPeers decides without the permit: whether the other peers can work without this one.
-func (c StopCase) waitsForPeers() StopVerdict {
-	switch joined := c.Picture.Joined(c.Self.Peer); {
-	case !joined && c.KeyRefused >= c.Limits.APIWait && c.KeyRefused > 0:
-		return release(KeyRefused, "the server has refused the API key for %s, so it is unknown what a stop loses; this pod holds the stop permit", c.KeyRefused.Round(time.Second))
-	case !joined && c.KeyRefused > 0:
-		return hold(ForKey, "the server refuses the API key, so it is unknown what a stop would lose; waiting up to %s", c.Limits.APIWait)
-	case !joined:
-		return hold(ForShards, "the server has not been observed together with its peers, so it is unknown what a stop would lose")
-	case c.Picture.Unreported && !c.ListsOnly:
-		return hold(ForShards, "no peer reports its shards, so it is unknown what a stop would lose")
-	}
-	if why := c.lastCopy(); why != "" {
-		return hold(ForShards, "%s", why)
-	}
-	if why := c.noMajority(); why != "" {
-		return hold(ForVoters, "%s", why)
-	}
-	if why := c.onTrial(); why != "" {
-		return hold(ForTrial, "%s", why)
-	}
-	for _, r := range c.Picture.Replicas(c.Self.Peer) {
-		if shard, _ := c.Picture.Shard(r.Collection, r.Shard); len(shard.Replicas) == 1 {
-			return release(Permitted, "this pod holds the stop permit; its shards with one replica got no temporary one within rollout.temporaryReplicas, and are unavailable until it is back")
-		}
-	}
-	return release(Permitted, "every shard has a copy on another peer, and this pod holds the stop permit")
-}
-
-// trial is how long the first server of another version must have run before the next one is replaced. One that ends soon
-// after its start is ready for a moment, and a rollout would go on with the next pod.
-const trial = 30 * time.Second
-
-// onTrial returns why no server of another version has proven itself yet, or "" if one has or if there is none.
-func (c StopCase) onTrial() string {
-	me, _ := c.Picture.Member(c.Self.Peer)
-	why := ""
-	for _, m := range c.Picture.Members {
-		if m.Version == "" || me.Version == "" || m.Version == me.Version {
-			continue
-		}
-		// The start is by the clock of another node.
-		if age := c.Picture.At.Sub(m.Started).Abs(); age >= trial {
-			return ""
-		}
-		why = fmt.Sprintf("%s is the first to run Qdrant %s, and has done so for less than %s", m, m.Version, trial)
-	}
-	return why
-}
-
-// heals reports whether a restart of the server is what helps: its consensus has stopped, and so has that of so many
-// others that no majority works, or is about to. Waiting for the others would be in vain, because they wait as well.
-func (c StopCase) heals() bool {
-	me, found := c.Picture.Member(c.Self.Peer)
-	if !found || !stopped(me) {
-		return false
-	}
-	working, voters := c.Picture.Voters()
-	for _, m := range c.Picture.Members {
-		if m.Restarting && m.Raft.IsVoter && c.Picture.Joined(m.ID) {
-			working++
-		}
-	}
-	return 2*working <= voters
-}
-
 // orWaived turns a hold into the release of a pod whose turn it is after the longest wait.
 func (v StopVerdict) orWaived(c StopCase) StopVerdict {
 	switch {
@@ -448,59 +330,6 @@ func (c StopCase) mayGoUnpermitted(whole bool) bool {
 		begins = 0
 	}
 	return away >= c.Limits.APIWait && c.Held >= begins+steps*c.turn()
-}
-
-// full returns the other peers that take no writes, because they are over their quotas. For a server that takes none
-// either they are as good as any: more memory comes by a restart of all of them.
-func (c StopCase) full() (full []clusterapi.PeerID) {
-	if me, _ := c.Picture.Member(c.Self.Peer); me.Quota.Full() != "" {
-		return nil
-	}
-	for _, m := range c.Picture.Members {
-		if m.Quota.Full() != "" {
-			full = append(full, m.ID)
-		}
-	}
-	return full
-}
-
-// lastCopy names the shards that would have no Active copy that takes writes. If the pod comes back, a shard with a
-// single replica by configuration does not count.
-func (c StopCase) lastCopy() string {
-	joined, full := c.Picture.Size(), c.full()
-	var last []string
-	for _, collection := range c.Picture.Collections {
-		for _, shard := range collection.Shards {
-			_, here := shard.On(c.Self.Peer)
-			several := c.leaves() || collection.Wanted(shard, joined) > 1 || len(shard.Replicas) > 1
-			if here && several && !c.Picture.WholeWithout(shard, append(full, c.Self.Peer)...) {
-				last = append(last, fmt.Sprintf("%s/%d", collection.Name, shard.ID))
-			}
-		}
-	}
-	answers := "answers"
-	if len(full) > 0 {
-		answers = fmt.Sprintf("answers and takes writes (over its quota: %s)", c.Picture.Name(full[0]))
-	}
-	switch len(last) {
-	case 0:
-		return ""
-	case 1:
-		return fmt.Sprintf("shard %s has no other Active replica on a peer that %s", last[0], answers)
-	default:
-		return fmt.Sprintf("%d shards have no other Active replica on a peer that %s: %s", len(last), answers, some(last))
-	}
-}
-
-// noMajority returns why the remaining voters would be too few, or "". With two voters both are needed, so waiting
-// would not help.
-func (c StopCase) noMajority() string {
-	_, voters := c.Picture.Voters()
-	remain, _ := c.Picture.Voters(c.Self.Peer)
-	if voters >= 3 && 2*remain <= voters {
-		return fmt.Sprintf("%d of %d voters would remain, which is not a majority", remain, voters)
-	}
-	return ""
 }
 
 func release(reason Reason, format string, args ...any) StopVerdict {

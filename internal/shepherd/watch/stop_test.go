@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -45,7 +46,7 @@ func TestMayStop(t *testing.T) {
 		c.OwnPod.UID, c.Claim.Name, c.Limits.CopyWait, c.Permitted = "p", "claim", c.Held+time.Second, true
 	}
 	copied := func(c *StopCase) {
-		c.WereOnly = map[ShardRef]bool{}
+		c.WereOnly = map[plan.ShardName]bool{}
 		noteOnlyReplicas(c.WereOnly, c.Picture, c.Self.Peer)
 		c.Picture = newFixture(3).shard(0, active, active).draw()
 		c.Picture.Collections[0].ReplicationFactor = 1
