@@ -24,7 +24,15 @@ func SamePoint(a, b *clusterapi.Point) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return tolerance{vectorTolerance, leastFloat16}.sameJSON(a.Vector, b.Vector) && maps.EqualFunc(a.Payload, b.Payload, tolerance{relative: payloadTolerance}.sameJSON)
+	return sameVector(a.Vector, b.Vector) && maps.EqualFunc(a.Payload, b.Payload, sameField)
+}
+
+func sameVector(a, b json.RawMessage) bool {
+	return tolerance{vectorTolerance, leastFloat16}.sameJSON(a, b)
+}
+
+func sameField(a, b json.RawMessage) bool {
+	return tolerance{relative: payloadTolerance}.sameJSON(a, b)
 }
 
 // tolerance is by how much two fractions may differ, relative to the larger one or to the floor.

@@ -18,9 +18,9 @@ func (p part) same(a, b json.RawMessage) bool {
 		return a == nil && b == nil
 	}
 	if p.vector {
-		return tolerance{vectorTolerance, leastFloat16}.sameJSON(a, b)
+		return sameVector(a, b)
 	}
-	return tolerance{relative: payloadTolerance}.sameJSON(a, b)
+	return sameField(a, b)
 }
 
 // partsOf returns the value of each part in each version, which is nil in a version that lacks it.

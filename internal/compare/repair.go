@@ -67,22 +67,24 @@ func (r Report) Save(ctx context.Context, cluster Cluster, to io.Writer, right i
 // The server has no write that depends on the version of a point. So each point is read again right before it is written, and
 // only a client's write during those requests can be overwritten.
 func (s Saved) Rewrite(ctx context.Context) error {
+	reading, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	keys, err := s.Replicas[s.Right].client.ShardKeys(reading, s.Collection)
+	if err != nil {
+		return err
+	}
 	for _, id := range s.ids {
-		if err := s.rewrite(ctx, id); err != nil {
+		if err := s.rewrite(ctx, keys[s.Shard], id); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s Saved) rewrite(ctx context.Context, id clusterapi.PointID) error {
+func (s Saved) rewrite(ctx context.Context, shardKey json.RawMessage, id clusterapi.PointID) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	right, only := s.Replicas[s.Right].client, []clusterapi.PointID{id}
-	keys, err := right.ShardKeys(ctx, s.Collection)
-	if err != nil {
-		return err
-	}
 	status, err := right.ReplicaStatus(ctx, s.Collection, s.Shard)
 	if err != nil {
 		return err
@@ -95,9 +97,9 @@ func (s Saved) rewrite(ctx context.Context, id clusterapi.PointID) error {
 		return err
 	}
 	if len(found) == 0 {
-		return right.DeletePoints(ctx, s.Collection, keys[s.Shard], only)
+		return right.DeletePoints(ctx, s.Collection, shardKey, only)
 	}
-	return right.Rewrite(ctx, s.Collection, keys[s.Shard], found[0])
+	return right.Rewrite(ctx, s.Collection, shardKey, found[0])
 }
 
 // Overwrite streams the records of one replica onto another, by their indexes, and waits until all replicas are Active. The
