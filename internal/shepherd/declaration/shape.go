@@ -25,6 +25,8 @@ type shape struct {
 	Advice  string `json:"advice,omitempty"`
 	// Required is a key that a new collection needs. Only the chart warns of it: an existing collection has a value.
 	Required string `json:"required,omitempty"`
+	// valid is the compiled Pattern.
+	valid *regexp.Regexp
 	// setting is true if only CheckSettings looks at the value.
 	setting bool
 }
@@ -54,7 +56,8 @@ func named(each shape) shape { return shape{Kind: kindNamed, Each: &each} }
 
 // scalar is for the values whose refusal by the server names no key.
 func scalar(pattern, advice string) shape {
-	return shape{Kind: kindScalar, Pattern: "^(" + pattern + ")$", Advice: advice}
+	whole := "^(" + pattern + ")$"
+	return shape{Kind: kindScalar, Pattern: whole, Advice: advice, valid: regexp.MustCompile(whole)}
 }
 
 // setting is a scalar whose fault leaves the declaration valid, so that its retention goes on.
@@ -121,7 +124,7 @@ func (c checker) checkScalar(s shape, path string, value any) error {
 	if s.setting && !c.settings {
 		return nil
 	}
-	if !regexp.MustCompile(s.Pattern).MatchString(fmt.Sprint(value)) {
+	if !s.valid.MatchString(fmt.Sprint(value)) {
 		return fmt.Errorf("%s: is %v; set %s", path, value, s.Advice)
 	}
 	return nil
