@@ -2,7 +2,6 @@ package standby
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -27,7 +26,7 @@ func CheckNotFenced(ctx context.Context, peer *clusterapi.Client) error {
 		return nil // without that route, no fence can have been published
 	}
 	// The proxy passes that route only in a pair of regions, and refuses the writes itself if it is fenced.
-	if answer, ok := errors.AsType[*clusterapi.Error](err); ok && answer.Status == http.StatusForbidden {
+	if clusterapi.HasStatus(err, http.StatusForbidden) {
 		return nil
 	}
 	if err != nil {

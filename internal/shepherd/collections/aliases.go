@@ -29,7 +29,7 @@ func (a *Applier) aliases(ctx context.Context, peer *clusterapi.Client, existing
 			current:       live[name],
 			wasAsDeclared: slices.Contains(seen, name+"/"+want.Collection),
 			// vector promote leaves this alias on the collection that it replaces.
-			hasExisted:   want.Movable && live[name+"_previous"] != "",
+			hasExisted:   want.Movable && live[name+marks.PreviousSuffix] != "",
 			targetExists: slices.Contains(existing, want.Collection),
 			recreate:     slices.Contains(a.Recreate, name),
 		})

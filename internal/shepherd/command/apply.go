@@ -19,11 +19,7 @@ import (
 )
 
 // fileFlags name the values files with declarations. They are the value of the flag, which may be repeated.
-type fileFlags struct {
-	paths []string
-	// file names all of them in a message.
-	file string
-}
+type fileFlags struct{ paths []string }
 
 func (o *fileFlags) addFlags(f *flags) {
 	f.VarP(o, "file", "f", "values file with collections, aliases, auth.tokens and slo; - is standard input; several are merged as by Helm")
@@ -33,16 +29,18 @@ func (o *fileFlags) Set(path string) error {
 	if path != "" {
 		o.paths = append(o.paths, path)
 	}
-	o.file = strings.Join(o.paths, " with ")
 	return nil
 }
 
-func (o *fileFlags) String() string { return o.file }
+// files names all of them in a message.
+func (o *fileFlags) files() string { return strings.Join(o.paths, " with ") }
+
+func (o *fileFlags) String() string { return o.files() }
 
 func (o *fileFlags) Type() string { return "stringArray" }
 
 func (o *fileFlags) declarations(s *session) (file declaration.File, err error) {
-	if o.file == "" {
+	if len(o.paths) == 0 {
 		return file, commandline.Usage("name the values file with -f FILE")
 	}
 	var merged []byte
@@ -56,7 +54,7 @@ func (o *fileFlags) declarations(s *session) (file declaration.File, err error) 
 		}
 	}
 	if file, err = declaration.Parse(merged); err != nil {
-		return file, fmt.Errorf("reading %s: %w", o.file, err)
+		return file, fmt.Errorf("reading %s: %w", o.files(), err)
 	}
 	return file, nil
 }
@@ -114,7 +112,7 @@ func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err err
 		return err
 	}
 	if a.File.Collections.Empty() && a.File.Aliases.Empty() {
-		return fmt.Errorf("%s declares nothing; add the key collections or aliases", o.file)
+		return fmt.Errorf("%s declares nothing; add the key collections or aliases", o.files())
 	}
 	if a.Peers, err = o.peers(s); err != nil {
 		return err

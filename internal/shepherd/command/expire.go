@@ -47,7 +47,7 @@ func (o *expireOptions) run(ctx context.Context, s *session, _ []string) (err er
 		if invalid != nil {
 			return invalid
 		}
-		return fmt.Errorf("%s declares no collections.%s.retention and no aliases.%[2]s.retention", o.file, cmp.Or(o.collection, "NAME"))
+		return fmt.Errorf("%s declares no collections.%s.retention and no aliases.%[2]s.retention", o.files(), cmp.Or(o.collection, "NAME"))
 	}
 	if e.Peers, err = o.peers(s); err != nil {
 		return err

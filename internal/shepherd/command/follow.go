@@ -85,7 +85,7 @@ func (o *followOptions) connectSource(s *session) error {
 	}
 	source.HTTP.Timeout = 0 // a shard may take hours
 	var declared declaration.File
-	if o.file != "" {
+	if len(o.paths) > 0 {
 		if declared, err = o.declarations(s); err != nil {
 			return err
 		}

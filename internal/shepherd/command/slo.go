@@ -43,7 +43,7 @@ func (o *sloOptions) run(ctx context.Context, s *session, _ []string) error {
 		return err
 	}
 	if file.Objectives.Empty() {
-		return fmt.Errorf("%s declares no objectives; add the key slo.collections", o.file)
+		return fmt.Errorf("%s declares no objectives; add the key slo.collections", o.files())
 	}
 	o.access.CAPending = true
 	cluster, err := o.connectBeforeKeys(s)

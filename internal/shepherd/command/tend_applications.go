@@ -55,7 +55,7 @@ func (o *tendOptions) applications(s *session, peers *connect.Cluster, client *k
 	if a.api, err = s.Connect(); err != nil {
 		return a, err
 	}
-	if o.file != "" {
+	if len(o.paths) > 0 {
 		a.declared, err = o.declarations(s)
 	}
 	return a, err

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -62,7 +61,7 @@ func (a applications) standbyReport(ctx context.Context) (standby.Report, error)
 		}
 	}
 	for shard := range differing {
-		report.Differing = append(report.Differing, fmt.Sprintf("%s/%d", shard.Collection, shard.Shard))
+		report.Differing = append(report.Differing, shard.String())
 	}
 	slices.Sort(report.Differing)
 	return report, nil

@@ -48,7 +48,7 @@ func (o *tokenOptions) run(ctx context.Context, s *session, args []string) error
 	}
 	want, declared := file.Tokens.Valid[args[0]]
 	if !declared {
-		return fmt.Errorf("%s declares no auth.tokens.%s; it has %v", o.file, args[0], file.Tokens.Names())
+		return fmt.Errorf("%s declares no auth.tokens.%s; it has %v", o.files(), args[0], file.Tokens.Names())
 	}
 	if o.release.StatefulSet != "" {
 		return fmt.Errorf("a printed token could not be revoked; read the Secret %s-token-%s instead", o.release.StatefulSet, args[0])
