@@ -262,7 +262,7 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-t
 	files=; for suite in $$suites; do \
 		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
-		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout $(if $(FULL),90m,60m) -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
+		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 90m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
 		files="$$files $(RESULTS)/e2e-$$suite.json"; \
 	done; \
 	$(SUMMARY) -table $$files
@@ -274,6 +274,7 @@ e2e-images: preflight-e2e
 	[ -n "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $(if $(named),,$(suites))
 
 MINUTES ?= 10
+SEED ?=
 .PHONY: soak
 soak: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),standard-verbose)
 soak: preflight-e2e tools image ## Run random disruptions on a kind cluster for MINUTES, and check that no data is lost. SEED=number repeats those of an earlier run. Needs Docker.

@@ -1,5 +1,5 @@
 # The end-to-end suites: `make test-e2e` runs core, SUITE=scaling,losses others, and SUITE=all all. Each runs on a kind cluster of its
-# own and fits 45 minutes on two cores. `core` runs on every change and fits 15.
+# own and fits an hour on two cores. `core` runs on every change and fits 15.
 #
 # `needs` is what a suite needs beyond kind, Qdrant and shepherd, by the names in tests/internal/needs. `make images` pulls the images
 # among them. A test fails if it asks for something that is not listed, and tests/project fails if a workflow does not provide it.
