@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -185,6 +186,7 @@ func (r *region) restart() {
 // settle waits until all replicas are Active, and all peers have applied the same entries of the consensus.
 func (r *region) settle() {
 	eventually(r.t, "the consensus of "+r.name, r.checkConsensus)
+	eventually(r.t, "the collections and aliases of "+r.name, r.checkNames)
 	names, err := r.api.Collections(r.t.Context())
 	require.NoError(r.t, err)
 	ctx, cancel := context.WithTimeout(r.t.Context(), timeouts.ShardsActive)
@@ -205,6 +207,28 @@ func (r *region) checkConsensus(ctx context.Context) error {
 		if view.Raft.PendingOperations > 0 || len(commits) > 1 {
 			return fmt.Errorf("the commits are %v, and %d operations are pending", commits, view.Raft.PendingOperations)
 		}
+	}
+	return nil
+}
+
+// checkNames fails while the peers list different collections or aliases. A peer saves a commit before it queues the
+// entries, so for a moment it reports no pending operation although it has not applied them.
+func (r *region) checkNames(ctx context.Context) error {
+	views := map[string]bool{}
+	for _, peer := range r.cluster.Seeds {
+		names, err := peer.Collections(ctx)
+		if err != nil {
+			return err
+		}
+		aliases, err := peer.Aliases(ctx)
+		if err != nil {
+			return err
+		}
+		slices.Sort(names)
+		views[fmt.Sprint(names, aliases)] = true
+	}
+	if len(views) > 1 {
+		return fmt.Errorf("the peers differ: %v", views)
 	}
 	return nil
 }
