@@ -33,6 +33,8 @@ type Bucket struct {
 	Denied string
 	// Skew is how far the clock of the store is behind.
 	Skew time.Duration
+	// Lock is how long from now the retention of every object lasts; 0 means none. It is only reported, and prevents no delete.
+	Lock time.Duration
 
 	mu sync.Mutex
 }
@@ -88,9 +90,20 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 	case b.Objects[key] == nil:
 		refuse(w, http.StatusNotFound, "NoSuchKey")
+	case query.Has("retention"):
+		b.retention(w)
 	default:
 		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(b.Objects[key]))
 	}
+}
+
+func (b *Bucket) retention(w http.ResponseWriter) {
+	if b.Lock == 0 {
+		refuse(w, http.StatusNotFound, "NoSuchObjectLockConfiguration")
+		return
+	}
+	until := time.Now().Add(b.Lock).UTC().Format(time.RFC3339)
+	_, _ = fmt.Fprintf(w, "<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>", until)
 }
 
 func refuse(w http.ResponseWriter, status int, code string) {
