@@ -27,7 +27,7 @@ linters:
   settings:
     depguard:
       rules:
-        # shepherd changes clusters with few rights: no SDK of a cloud, and nothing of the tests.
+        # shepherd changes clusters with few rights: no SDK that manages a cloud, and nothing of the tests.
         shepherd:
           list-mode: lax
           files:
@@ -38,7 +38,8 @@ linters:
             - "!$test"
           deny:
             - {pkg: github.com/aws, desc: shepherd carries no SDK of a cloud}
-            - {pkg: github.com/Azure, desc: shepherd carries no SDK of a cloud}
+            - {pkg: github.com/Azure/azure-sdk-for-go/sdk/resourcemanager, desc: shepherd needs only Blob Storage}
+            - {pkg: github.com/apache/arrow-go, desc: "azblob links it since v1.8.1, for listings that shepherd does not use"}
             - {pkg: cloud.google.com/go, desc: shepherd carries no SDK of a cloud}
             - {pkg: google.golang.org/api, desc: shepherd carries no SDK of a cloud}
             - {pkg: github.com/stretchr/testify, desc: this is for tests}
@@ -100,6 +101,11 @@ linters:
           deny:
             - {pkg: github.com/minio/minio-go, desc: "only internal/backup speaks S3"}
             - {pkg: filippo.io/age, desc: "only internal/backup encrypts"}
+        azure:
+          list-mode: lax
+          files: ["$all", "!**/internal/backup/store/*.go"]
+          deny:
+            - {pkg: github.com/Azure, desc: "only internal/backup/store speaks to Azure"}
     revive:
       rules:
         - name: exported

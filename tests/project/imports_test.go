@@ -66,6 +66,23 @@ func TestImports(t *testing.T) {
 		t.Parallel()
 		assert.Empty(t, violations(t, []string{"./cmd/shepherd"}, denied(t, "shepherd")))
 	})
+	t.Run("only_the_store_brings_Azure_into_shepherd", func(t *testing.T) {
+		t.Parallel()
+		const edges = `{{range .Imports}}{{$.ImportPath}} {{.}}{{"\n"}}{{end}}`
+		command := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", edges, "./cmd/shepherd")
+		command.Dir, command.Stderr = root, os.Stderr
+		out, err := command.Output()
+		require.NoError(t, err)
+		azure := denied(t, "azure")[0]
+		importers := map[string]bool{}
+		for line := range strings.Lines(string(out)) {
+			importer, imported, _ := strings.Cut(line, " ")
+			if strings.HasPrefix(imported, azure) && !strings.HasPrefix(importer, azure) {
+				importers[importer] = true
+			}
+		}
+		assert.Equal(t, map[string]bool{rootModule + "/internal/backup/store": true}, importers)
+	})
 	t.Run("the_client_carries_no_Kubernetes", func(t *testing.T) {
 		t.Parallel()
 		assert.Empty(t, violations(t, []string{"./client/..."}, denied(t, "client")))

@@ -1,55 +1,37 @@
 package store
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// Credentials say who calls the store. If they have no key, it is the cloud identity of the process: a web identity
-// token, the credentials of its container, or the role of its machine.
+// Credentials say who calls the store. If they have no key, it is the cloud identity of the process. For S3, that is a web
+// identity token, the credentials of its container, or the role of its machine. For Azure, it is the workload identity.
+// Google takes no key, and always asks the metadata server.
 type Credentials struct {
-	// Directory has the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_SESSION_TOKEN. They are read
-	// for each request, so that they can be replaced.
+	// Directory has the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_SESSION_TOKEN; or for Azure,
+	// AZURE_STORAGE_KEY. They are read for each request, so that they can be replaced.
 	Directory string
-	// Env returns the variables of these names, which count without a Directory. It may be nil.
+	// Env returns the variables of these names, which count without a Directory, and those of the identities of Azure and
+	// Google. It may be nil.
 	Env func(string) string
 }
 
-func (c Credentials) provider() *credentials.Credentials {
-	if c.Directory == "" && (c.Env == nil || c.Env("AWS_ACCESS_KEY_ID") == "") {
-		return credentials.NewIAM("")
+func (c Credentials) variable(name string) string {
+	if c.Env == nil {
+		return ""
 	}
-	return credentials.New(keys(c))
+	return c.Env(name)
 }
 
-// keys is a provider of minio-go.
-type keys Credentials
+// useKey is also true if the Directory lacks the key, so that a missing Secret never leads to another identity.
+func (c Credentials) useKey(name string) bool { return c.Directory != "" || c.variable(name) != "" }
 
-func (k keys) read(name string) string {
-	if k.Directory == "" {
-		return k.Env(name)
+func (c Credentials) read(name string) string {
+	if c.Directory == "" {
+		return c.variable(name)
 	}
-	text, _ := os.ReadFile(filepath.Join(k.Directory, name)) // Retrieve reports what is missing
+	text, _ := os.ReadFile(filepath.Join(c.Directory, name)) // the caller reports what is missing
 	return strings.TrimSpace(string(text))
 }
-
-func (k keys) Retrieve() (credentials.Value, error) {
-	v := credentials.Value{
-		AccessKeyID: k.read("AWS_ACCESS_KEY_ID"), SecretAccessKey: k.read("AWS_SECRET_ACCESS_KEY"), SessionToken: k.read("AWS_SESSION_TOKEN"),
-		SignerType: credentials.SignatureV4,
-	}
-	if v.AccessKeyID == "" || v.SecretAccessKey == "" {
-		return v, fmt.Errorf("AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is missing (%w)", ErrDenied)
-	}
-	return v, nil
-}
-
-func (k keys) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
-	return k.Retrieve()
-}
-
-func (keys) IsExpired() bool { return true }

@@ -3,11 +3,8 @@ package store
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
-
-	"github.com/minio/minio-go/v7"
 )
 
 // Get reads the first bytes of an object, up to a limit.
@@ -55,14 +52,10 @@ func (d *download) Read(p []byte) (n int, err error) {
 // connect opens a connection that outlives the attempt.
 func (d *download) connect(attempt context.Context) (err error) {
 	_ = d.Close()
-	var options minio.GetObjectOptions
-	if d.offset > 0 {
-		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
-	}
 	ctx, cancel := context.WithCancel(d.ctx)
 	defer context.AfterFunc(attempt, cancel)()
 	d.cancel = cancel
-	d.body, _, _, err = d.store.client.Load().GetObject(ctx, d.store.config.Bucket, d.store.config.Prefix+d.key, options) //nolint:contextcheck // see above
+	d.body, err = d.store.api.open(ctx, d.store.config.Prefix+d.key, d.offset) //nolint:contextcheck // see above
 	return err
 }
 

@@ -17,13 +17,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func variables(env map[string]string) Credentials {
+	return Credentials{Env: func(name string) string { return env[name] }}
+}
+
 // mocked returns a store whose connections all lead to a handler, whatever their host.
 func mocked(t *testing.T, c Config, region string, handler http.HandlerFunc) *Store {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	env := map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": region}
-	c.Bucket, c.Credentials.Env, c.Patience = cmp.Or(c.Bucket, "bkt"), func(name string) string { return env[name] }, time.Minute
+	if c.Credentials.Env == nil {
+		c.Credentials.Env = variables(map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": region, azureKey: "AAAA"}).Env
+	}
+	c.Bucket, c.Patience = cmp.Or(c.Bucket, "bkt"), time.Minute
 	s, err := New(c)
 	require.NoError(t, err)
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -1,30 +1,32 @@
-// Package store reads and writes objects in a bucket with the API of S3. Every call repeats what may be a passing fault,
-// and every write is confirmed by a listing, because a gateway can answer 200 without storing anything.
+// Package store reads and writes objects in S3, Azure Blob Storage or Google Cloud Storage. Every call repeats what may be
+// a passing fault, and every write is confirmed by a listing, because a gateway can answer 200 without storing anything.
 package store
 
 import (
 	"cmp"
 	"context"
 	"crypto/x509"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/encrypt"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
 
 // Config says where the objects are.
 type Config struct {
-	// Endpoint is a URL; empty means Amazon S3. Without a Region, the store is asked for it, Amazon first in AWS_REGION.
+	// Provider is S3, Azure or Google; empty means S3. Only S3 has a Region, styles of addresses, IPv4Only and a KMSKey.
+	Provider string
+	// Account is Azure's storage account, of which the Bucket is a container.
+	Account string
+	// Endpoint is a URL; empty means the provider's public cloud. Without a Region, the store is asked for it, Amazon first in
+	// AWS_REGION.
 	Endpoint, Region string
 	// Prefix is a folder of the Bucket; all keys of this package are relative to it.
 	Bucket, Prefix string
@@ -60,10 +62,9 @@ func (e CallError) Unwrap() error { return e.error }
 
 // Store is a folder of a bucket.
 type Store struct {
-	config  Config
-	client  atomic.Pointer[client]
-	options minio.PutObjectOptions
-	clock   *clock
+	config Config
+	api    api
+	clock  *clock
 }
 
 // New returns a store without calling it.
@@ -79,14 +80,8 @@ func New(c Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The store checks Content-MD5, so a second hash of each body would only cost time.
-	s := &Store{config: c, clock: &clock{next: transport}, options: minio.PutObjectOptions{DisableContentSha256: true}}
-	if c.KMSKey != "" {
-		if s.options.ServerSideEncryption, err = encrypt.NewSSEKMS(c.KMSKey, nil); err != nil {
-			return nil, fmt.Errorf("using KMS key %s: %w", c.KMSKey, err)
-		}
-	}
-	if err := s.connect(c.firstRegion()); err != nil {
+	s := &Store{config: c, clock: &clock{next: transport}}
+	if s.api, err = newAPI(c, s.clock); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -105,7 +100,7 @@ func newTransport(authorities string) (*http.Transport, error) {
 	return transport, nil
 }
 
-func (s *Store) String() string { return "s3://" + s.config.Bucket + "/" + s.config.Prefix }
+func (s *Store) String() string { return s.api.String() + "/" + s.config.Prefix }
 
 // Close closes the idle connections.
 func (s *Store) Close() { s.clock.next.CloseIdleConnections() }
@@ -118,6 +113,8 @@ type clock struct {
 	next *http.Transport
 	skew atomic.Int64
 }
+
+func (c *clock) now() time.Time { return time.Now().Add(-time.Duration(c.skew.Load())) }
 
 func (c *clock) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := c.next.RoundTrip(request)
@@ -140,12 +137,8 @@ func (s *Store) tryFor(ctx context.Context, patience time.Duration, act, key str
 	var last error
 	quiet := s.config.Log == nil
 	err := wait.Until(ctx, "the store", wait.Options{Every: patience / 120, Attempt: patience / 2}, func(attempt context.Context) error {
-		used := s.client.Load()
-		err := call(attempt)
-		if s.followRegion(used, err) {
-			err = call(attempt)
-		}
-		if last = lasting(err); last != nil {
+		err := s.api.attempt(attempt, call)
+		if last = s.lasting(err); last != nil {
 			return wait.Permanent(last)
 		}
 		if err != nil && ctx.Err() == nil && !quiet {
@@ -160,65 +153,33 @@ func (s *Store) tryFor(ctx context.Context, patience time.Duration, act, key str
 	return nil
 }
 
-var (
-	// lockCodes are those of Cloudflare R2 and Google Cloud Storage. Amazon and MinIO use general codes for a lock.
-	lockCodes   = []string{"ObjectLockedByBucketPolicy", "ObjectLocked", "RetentionPolicyNotMet", "ObjectUnderActiveHold"}
-	regionCodes = []string{"PermanentRedirect", "IllegalLocationConstraintException", "AuthorizationHeaderMalformed", "InvalidRegion"}
-
-	errNoVersions = errors.New("the store does not list versions as S3 does")
-)
-
-// lacksVersions reports whether the error of a listing of versions means errNoVersions. Google Cloud Storage answers 200 in
-// a format of its own, for which minio-go has no typed error.
-func lacksVersions(err error) bool {
-	answer, _ := errors.AsType[minio.ErrorResponse](err)
-	_, foreign := errors.AsType[xml.UnmarshalError](err)
-	return foreign || strings.HasPrefix(err.Error(), "unrecognized option:") || answer.Code == "NotImplemented" ||
-		answer.StatusCode == http.StatusNotImplemented || answer.StatusCode == http.StatusMethodNotAllowed
-}
-
-// lasting returns the error with its cure if a repeat cannot help, otherwise nil.
-func lasting(err error) error {
-	if _, is := errors.AsType[x509.UnknownAuthorityError](err); is || errors.Is(err, ErrDenied) || errors.Is(err, errNoVersions) {
+// lasting returns the error with its remedy if a repeat cannot help, otherwise nil.
+func (s *Store) lasting(err error) error {
+	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
+	refused := errors.Is(err, ErrDenied) || errors.Is(err, ErrLocked)
+	if untrusted || refused || errors.Is(err, errNoVersions) {
 		return err
 	}
-	answer, is := errors.AsType[minio.ErrorResponse](err)
-	message := strings.ToLower(answer.Message)
-	switch {
-	case !is, answer.Code == "BadDigest", answer.Code == "IncompleteBody", answer.Code == "RequestTimeout", answer.Code == "ExpiredToken":
-		return nil
-	case answer.Code == "NoSuchKey":
-		return ErrNotFound
-	case answer.Code == "RequestTimeTooSkewed":
-		return fmt.Errorf("%w (set the clock of this machine)", err)
-	case slices.Contains(lockCodes, answer.Code), strings.Contains(message, "worm protected"), strings.Contains(message, "protected by object lock"):
-		return ErrLocked
-	case slices.Contains(regionCodes, answer.Code):
-		return fmt.Errorf("%w (set the bucket's region with --region or backup.store.region, and an endpoint of that region)", err)
-	case answer.StatusCode == http.StatusForbidden:
-		return fmt.Errorf("%w (%w)", err, ErrDenied)
-	case answer.StatusCode == http.StatusNotImplemented,
-		answer.StatusCode/100 == 4 && answer.StatusCode != http.StatusTooManyRequests && answer.StatusCode != http.StatusRequestTimeout:
-		return err
-	}
-	return nil
+	return s.api.lasting(err)
 }
 
 // Object is an entry of a listing.
 type Object struct {
 	Key     string
 	Size    int64
-	version string
+	version version
+	// checksum is the MD5 in base64, where the store lists it.
+	checksum string
 }
 
 // List returns all objects whose keys begin with a prefix, in order.
 func (s *Store) List(ctx context.Context, prefix string) ([]Object, error) {
-	return s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true})
+	return s.list(ctx, prefix, liveObjects)
 }
 
 // Folders returns the names of the folders in a folder, whose name ends with a slash.
 func (s *Store) Folders(ctx context.Context, folder string) ([]string, error) {
-	objects, err := s.list(ctx, folder, minio.ListObjectsOptions{})
+	objects, err := s.list(ctx, folder, oneLevel)
 	var names []string
 	for _, object := range objects {
 		if name, is := strings.CutSuffix(strings.TrimPrefix(object.Key, folder), "/"); is {
@@ -228,27 +189,21 @@ func (s *Store) Folders(ctx context.Context, folder string) ([]string, error) {
 	return names, err
 }
 
-func (s *Store) list(ctx context.Context, prefix string, options minio.ListObjectsOptions) (objects []Object, err error) {
-	options.Prefix = s.config.Prefix + prefix
-	err = s.try(ctx, "listing", prefix, func(ctx context.Context) error {
-		objects = nil
-		for info := range s.client.Load().ListObjectsIter(ctx, s.config.Bucket, options) {
-			if info.Err != nil && options.WithVersions && lacksVersions(info.Err) {
-				return errNoVersions
-			}
-			if info.Err != nil {
-				return info.Err
-			}
-			objects = append(objects, Object{Key: strings.TrimPrefix(info.Key, s.config.Prefix), Size: info.Size, version: info.VersionID})
-		}
-		return ctx.Err() // the iterator ends silently with its context
+func (s *Store) list(ctx context.Context, prefix string, kind listing) (objects []Object, err error) {
+	err = s.try(ctx, "listing", prefix, func(ctx context.Context) (err error) {
+		objects, err = s.api.list(ctx, s.config.Prefix+prefix, kind)
+		return err
 	})
+	for i := range objects {
+		objects[i].Key = strings.TrimPrefix(objects[i].Key, s.config.Prefix)
+	}
 	return objects, err
 }
 
-// Versions is like List, but in a bucket with versions it also returns objects that were replaced or deleted.
+// Versions is like List, but in a bucket with versions it also returns objects that were replaced or deleted. What the
+// soft delete of Azure or Google keeps is not among them: it cannot be deleted, and expires by itself.
 func (s *Store) Versions(ctx context.Context, prefix string) ([]Object, error) {
-	objects, err := s.list(ctx, prefix, minio.ListObjectsOptions{Recursive: true, WithVersions: true})
+	objects, err := s.list(ctx, prefix, allVersions)
 	if errors.Is(err, errNoVersions) {
 		objects, err = s.List(ctx, prefix)
 	}
@@ -264,9 +219,9 @@ func (s *Store) Delete(ctx context.Context, prefix string) error {
 	}
 	for _, object := range objects {
 		err := s.try(ctx, "deleting", object.Key, func(ctx context.Context) error {
-			return s.client.Load().RemoveObject(ctx, s.config.Bucket, s.config.Prefix+object.Key, minio.RemoveObjectOptions{VersionID: object.version})
+			return s.api.remove(ctx, s.config.Prefix+object.Key, object.version)
 		})
-		if err != nil && !errors.Is(err, ErrNotFound) { // Google's answer to a repeated delete
+		if err != nil && !errors.Is(err, ErrNotFound) { // the answer of Azure and Google to a repeated delete
 			return err
 		}
 	}

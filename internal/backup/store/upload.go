@@ -1,12 +1,10 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/md5" //nolint:gosec // the checksum that every store knows, and that object lock requires
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/minio/minio-go/v7"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -30,11 +27,10 @@ const (
 // Put writes a small object.
 func (s *Store) Put(ctx context.Context, key string, content []byte) error {
 	return s.try(ctx, "writing", key, func(ctx context.Context) error {
-		size := int64(len(content))
-		if _, err := s.client.Load().PutObject(ctx, s.config.Bucket, s.config.Prefix+key, bytes.NewReader(content), size, checksum(content), "", s.options); err != nil {
+		if err := s.api.put(ctx, s.config.Prefix+key, content); err != nil {
 			return err
 		}
-		return s.confirm(ctx, key, size)
+		return s.confirm(ctx, key, int64(len(content)))
 	})
 }
 
@@ -47,13 +43,15 @@ func (s *Store) confirm(ctx context.Context, key string, size int64) error {
 	return err
 }
 
-func checksum(content []byte) string {
+func digest(content []byte) []byte {
 	sum := md5.Sum(content) //nolint:gosec // see the import
-	return base64.StdEncoding.EncodeToString(sum[:])
+	return sum[:]
 }
 
+func checksum(content []byte) string { return base64.StdEncoding.EncodeToString(digest(content)) }
+
 // Upload stores what produce writes, and returns its size. If produce fails, there is no object. It needs the memory of
-// four parts, and repeats a part from there.
+// up to four parts, and repeats a part from there.
 func (s *Store) Upload(ctx context.Context, key string, produce func(io.Writer) error) (int64, error) {
 	return s.UploadSized(ctx, key, 0, produce)
 }
@@ -66,16 +64,15 @@ func (s *Store) partSize(most int64) int64 {
 
 // UploadSized is Upload with parts that are large enough for so many bytes.
 func (s *Store) UploadSized(ctx context.Context, key string, most int64, produce func(io.Writer) error) (int64, error) {
-	u := &upload{store: s, key: key}
-	u.buffers.New = func() any { return new(make([]byte, s.partSize(most))) }
-	u.buffer = u.buffers.Get().(*[]byte)
+	u := &upload{store: s, key: key, partSize: int(s.partSize(most))}
+	u.buffers.New = func() any { return new(make([]byte, 0, u.partSize)) }
 	u.sending, u.ctx = errgroup.WithContext(ctx)
 	u.sending.SetLimit(inFlight)
 	err := produce(u)
 	if err == nil && u.id == "" {
-		return u.size, s.Put(ctx, key, (*u.buffer)[:u.filled])
+		return u.size, s.Put(ctx, key, u.buffer)
 	}
-	if err == nil && u.filled > 0 {
+	if err == nil && len(u.buffer) > 0 {
 		err = u.send()
 	}
 	if err = cmp.Or(u.sending.Wait(), err); err == nil {
@@ -84,7 +81,7 @@ func (s *Store) UploadSized(ctx context.Context, key string, most int64, produce
 	if err != nil && u.id != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
-		_ = s.client.Load().AbortMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+key, u.id) // or else AbortUploads will
+		_ = s.api.abort(ctx, u.multipart()) // or else AbortUploads will
 	}
 	return u.size, err
 }
@@ -96,24 +93,42 @@ type upload struct {
 	ctx     context.Context // ends with the first part that fails
 	sending *errgroup.Group
 
-	buffers      sync.Pool
-	buffer       *[]byte
-	filled, sent int
-	size         int64
+	partSize int
+	buffers  sync.Pool
+	buffer   []byte
+	sent     int
+	size     int64
 
 	mu    sync.Mutex
-	parts []minio.CompletePart
+	parts []part
+}
+
+func (u *upload) multipart() multipart {
+	return multipart{key: u.store.config.Prefix + u.key, id: u.id}
 }
 
 func (u *upload) Write(p []byte) (written int, err error) {
 	for written < len(p) && err == nil {
-		n := copy((*u.buffer)[u.filled:], p[written:])
-		written, u.filled, u.size = written+n, u.filled+n, u.size+int64(n)
-		if u.filled == len(*u.buffer) {
+		n := min(len(p)-written, u.partSize-len(u.buffer))
+		u.reserve(len(u.buffer) + n)
+		u.buffer = append(u.buffer, p[written:written+n]...)
+		written += n
+		u.size += int64(n)
+		if len(u.buffer) == u.partSize {
 			err = u.send()
 		}
 	}
 	return written, err
+}
+
+// reserve grows the first buffer with the object, so that a small one does not take the memory of a part. append alone would
+// copy more often, and end above the size of a part.
+func (u *upload) reserve(size int) {
+	if size <= cap(u.buffer) {
+		return
+	}
+	larger := make([]byte, 0, min(2*size, u.partSize))
+	u.buffer = append(larger, u.buffer...)
 }
 
 // send begins to send the buffer as the next part.
@@ -121,7 +136,7 @@ func (u *upload) send() error {
 	s, object := u.store, u.store.config.Prefix+u.key
 	if u.id == "" {
 		err := s.try(u.ctx, "beginning", u.key, func(ctx context.Context) (err error) {
-			u.id, err = s.client.Load().NewMultipartUpload(ctx, s.config.Bucket, object, s.options)
+			u.id, err = s.api.begin(ctx, object)
 			return err
 		})
 		if err != nil {
@@ -131,64 +146,58 @@ func (u *upload) send() error {
 	if u.sent++; u.sent > maxParts {
 		return fmt.Errorf("writing %s%s: %w", s, u.key, ErrTooLarge)
 	}
-	buffer, content, number := u.buffer, (*u.buffer)[:u.filled], u.sent
+	content, number := u.buffer, u.sent
 	u.sending.Go(func() error {
-		options, attempts := minio.PutObjectPartOptions{Md5Base64: checksum(content), DisableContentSha256: true}, 0
+		attempts := 0
 		return s.try(u.ctx, fmt.Sprintf("writing part %d of", number), u.key, func(ctx context.Context) error {
 			attempts++
-			part, err := s.client.Load().PutObjectPart(ctx, s.config.Bucket, object, u.id, number, bytes.NewReader(content), int64(len(content)), options)
+			tag, err := s.api.putPart(ctx, u.multipart(), number, content)
 			if err != nil {
 				return err
 			}
 			if attempts == 1 { // the transport may still read the body of a failed attempt
-				u.buffers.Put(buffer)
+				u.buffers.Put(new(content[:0]))
 			}
 			u.mu.Lock()
 			defer u.mu.Unlock()
-			u.parts = append(u.parts, minio.CompletePart{PartNumber: number, ETag: part.ETag})
+			u.parts = append(u.parts, part{number: number, tag: tag})
 			return nil
 		})
 	})
-	u.buffer, u.filled = u.buffers.Get().(*[]byte), 0
+	u.buffer = *u.buffers.Get().(*[]byte)
 	return u.ctx.Err()
 }
 
 func (u *upload) complete(ctx context.Context) error {
 	s := u.store
-	slices.SortFunc(u.parts, func(a, b minio.CompletePart) int { return a.PartNumber - b.PartNumber })
+	slices.SortFunc(u.parts, func(a, b part) int { return a.number - b.number })
 	// Amazon may take several minutes to join the parts.
 	return s.tryFor(ctx, 8*s.config.Patience, "completing", u.key, func(ctx context.Context) error {
-		_, err := s.client.Load().CompleteMultipartUpload(ctx, s.config.Bucket, s.config.Prefix+u.key, u.id, u.parts, minio.PutObjectOptions{})
-		if err != nil && !ended(err) { // an earlier attempt may have worked, and lost its answer
+		if err := s.api.complete(ctx, u.multipart(), u.parts); err != nil {
 			return err
 		}
 		return s.confirm(ctx, u.key, u.size)
 	})
 }
 
-func ended(err error) bool {
-	answer, _ := errors.AsType[minio.ErrorResponse](err)
-	return answer.Code == "NoSuchUpload"
-}
-
 // AbortUploads deletes the parts of unfinished uploads that the caller chooses by the rest of their keys after a prefix,
 // and counts the uploads.
 func (s *Store) AbortUploads(ctx context.Context, prefix string, chosen func(rest string) bool) (aborted int, err error) {
 	err = s.try(ctx, "aborting unfinished uploads in", prefix, func(ctx context.Context) error {
-		// The whole bucket, because MinIO takes a prefix for the name of one object.
-		for one := range s.client.Load().ListIncompleteUploads(ctx, s.config.Bucket, "", true) {
-			if one.Err != nil {
-				return one.Err
-			}
-			if rest, under := strings.CutPrefix(one.Key, s.config.Prefix+prefix); !under || !chosen(rest) {
+		uploads, err := s.api.unfinished(ctx, s.config.Prefix+prefix)
+		if err != nil {
+			return err
+		}
+		for _, one := range uploads {
+			if rest, under := strings.CutPrefix(one.key, s.config.Prefix+prefix); !under || !chosen(rest) {
 				continue
 			}
-			if err := s.client.Load().AbortMultipartUpload(ctx, s.config.Bucket, one.Key, one.UploadID); err != nil && !ended(err) {
+			if err := s.api.abort(ctx, one); err != nil {
 				return err
 			}
 			aborted++
 		}
-		return ctx.Err()
+		return nil
 	})
 	return aborted, err
 }

@@ -28,16 +28,18 @@ type storeFlags struct {
 }
 
 func (o *storeFlags) addFlags(f *flags) {
-	f.StringVar(&o.store.Bucket, "bucket", "", "bucket with the backups")
+	f.StringVar(&o.store.Provider, "provider", store.S3, "kind of object store: s3, azure (Blob Storage), or gcs (Google Cloud Storage with a cloud identity)")
+	f.StringVar(&o.store.Account, "account", "", "Azure storage account")
+	f.StringVar(&o.store.Bucket, "bucket", "", "bucket or Azure container with the backups")
 	f.StringVar(&o.store.Prefix, "prefix", "", "folder of this cluster in the bucket")
-	f.StringVar(&o.store.Endpoint, "endpoint", "", "URL of the object store (default: Amazon S3)")
+	f.StringVar(&o.store.Endpoint, "endpoint", "", "URL of the object store (default: that of Amazon, Azure or Google)")
 	f.StringVar(&o.store.Region, "region", "", "region of the bucket (default: discovered from the store; for Amazon S3, starting in AWS_REGION)")
 	f.BoolVar(&o.store.PathStyle, "path-style", false, "put the bucket into the path of requests, not into the host name")
 	f.BoolVar(&o.store.VirtualHostedStyle, "virtual-hosted-style", false, "put the bucket into the host name (default: only for Amazon, Google and Alibaba)")
 	f.BoolVar(&o.dualStack, "dual-stack", true, "without --endpoint, use Amazon's hosts for IPv4 and IPv6")
 	f.StringVar(&o.store.CA, "store-ca", "", "private CA certificates of the object store, in PEM format")
 	f.StringVar(&o.store.KMSKey, "kms-key", "", "key with which the store encrypts new objects (SSE-KMS)")
-	f.StringVar(&o.store.Credentials.Directory, "credentials", "", "directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default: the variables of these names, or else the cloud identity)")
+	f.StringVar(&o.store.Credentials.Directory, "credentials", "", "directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AZURE_STORAGE_KEY (default: the variables of these names, or else the cloud identity)")
 	f.StringSliceVar(&o.publicKeys, "public-keys", nil, "Ed25519 public keys; a manifest must be signed by one of them")
 	f.duration(&o.store.Patience, "store-patience", 4*time.Minute, "how long to retry a failing request to the store")
 }

@@ -30,19 +30,21 @@ func (c Config) firstRegion() string {
 
 // followRegion switches to the region that Amazon names in an error, unless the user has set one. AWS_REGION is that of the
 // pod, and backups are often in another.
-func (s *Store) followRegion(used *client, err error) bool {
+func (s *s3) followRegion(used *client, err error) bool {
 	answer, _ := errors.AsType[minio.ErrorResponse](err)
-	return s.config.Endpoint == "" && s.config.Region == "" && answer.Region != "" && answer.Region != used.region && s.connect(answer.Region) == nil
+	mayFollow := s.config.Endpoint == "" && s.config.Region == ""
+	elsewhere := answer.Region != "" && answer.Region != used.region
+	return mayFollow && elsewhere && s.connect(answer.Region) == nil
 }
 
 // connect creates the client for a region.
-func (s *Store) connect(region string) error {
+func (s *s3) connect(region string) error {
 	c := s.config
 	endpoint, err := url.Parse(cmp.Or(c.Endpoint, "https://"+amazon))
 	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || strings.Trim(endpoint.Path, "/") != "" {
 		return fmt.Errorf("the endpoint %q is not of the form https://HOST[:PORT]", c.Endpoint)
 	}
-	options := &minio.Options{Creds: c.Credentials.provider(), Secure: endpoint.Scheme == "https", Region: region, Transport: s.clock, MaxRetries: 1}
+	options := &minio.Options{Creds: s.credentials, Secure: endpoint.Scheme == "https", Region: region, Transport: s.transport, MaxRetries: 1}
 	switch {
 	case c.PathStyle && c.VirtualHostedStyle:
 		return errors.New("set --path-style or --virtual-hosted-style, not both")
