@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # programs.sh DIRECTORY installs the programs that the tests of backups and of the proxy run, unless they are on PATH.
-# They come from conda-forge. programs.sh DIRECTORY NAME=VERSION… installs those instead.
+# They come from conda-forge, and Azurite from npm. programs.sh DIRECTORY NAME=VERSION… installs those instead.
 set -euo pipefail
 directory=${1:?usage: programs.sh DIRECTORY}
 programs='' packages=''
@@ -12,6 +12,14 @@ else
   done
   [ "$(jq . 2>/dev/null <<<9007199254740993)" = 9007199254740993 ] || programs+=" jq" packages+=" jq>=1.7" # older ones round numbers
   command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
+  if command -v npm >/dev/null && ! command -v azurite-blob >/dev/null; then
+    # Later versions need a newer Node.js than 20. Only slow tests use it, so the other programs do not depend on it.
+    if npm install --prefix "$directory/.azurite" --ignore-scripts --no-audit --no-fund --loglevel error azurite@3.35.0; then
+      ln -sf .azurite/node_modules/.bin/azurite-blob "$directory/azurite-blob"
+    else
+      echo "cannot install Azurite: the tests of Azure Blob Storage will be skipped" >&2
+    fi
+  fi
 fi
 [ -n "$programs" ] || exit 0
 
