@@ -19,3 +19,8 @@ loadBalancer:
 # fit into it with up to 12 pods. For large shards, raise that timeout and these values together.
 terminationGracePeriodSeconds: 1680
 rollout: {maxWait: 8m, permitFor: 90s}
+
+# The profile chooses no store, because backups may go to another cloud. For Azure Blob Storage, add this to your
+# values, with the identities of docs/operations/backup-stores.md:
+#   backup:
+#     store: {provider: azure, account: ACCOUNT, bucket: CONTAINER, cloudIdentity: true}

@@ -17,3 +17,8 @@ loadBalancer:
 # A node upgrade gives a pod one hour. These waits fit into it with up to 12 pods.
 terminationGracePeriodSeconds: 3600
 rollout: {maxWait: 20m, permitFor: 3m}
+
+# The profile chooses no store, because backups may go to another cloud. For Google Cloud Storage, add this to your
+# values, with the identities of docs/operations/backup-stores.md:
+#   backup:
+#     store: {provider: gcs, bucket: BUCKET, cloudIdentity: true}

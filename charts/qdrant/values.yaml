@@ -758,8 +758,8 @@ storageClass:
 
 ##@ Backup
 
-# -- Backups to an S3-compatible object store. They need shepherd. The Jobs (backup, prune, verify, restore)
-# read AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from a Secret: each from its own, or all from `sharedSecret`.
+# -- Backups to an object store. They need shepherd. The Jobs (backup, prune, verify, restore) read AWS_ACCESS_KEY_ID
+# and AWS_SECRET_ACCESS_KEY, or AZURE_STORAGE_KEY, from a Secret: each from its own, or all from `sharedSecret`.
 backup:
   # -- Create the CronJobs.
   enabled: false
@@ -802,7 +802,15 @@ backup:
   serviceAccountAnnotations: {}
   # -- The object store.
   store:
-    # -- Name of the bucket, which must exist.
+    # -- Kind of store: S3 or a compatible one, Azure Blob Storage, or Google Cloud Storage with `cloudIdentity`
+    # (docs/operations/backup-stores.md). Only s3 uses `region`, `pathStyle`, `virtualHostedStyle` and `dualStack`.
+    # @enum: s3, azure, gcs
+    provider: s3
+    # -- Azure storage account.
+    # @type: string|null
+    # @pattern: ^[a-z0-9]{3,24}$
+    account: null
+    # -- Name of the bucket or Azure container, which must exist.
     # @type: name|null
     bucket: null
     # -- Folder in the bucket. Give each cluster its own.
@@ -810,7 +818,7 @@ backup:
     # @pattern: ^[A-Za-z0-9_][A-Za-z0-9_./-]*$
     # @default: `<namespace>/<fullname>`
     prefix: null
-    # -- URL of the store. null: Amazon S3.
+    # -- URL of the store. null: that of Amazon, Azure or Google.
     # @type: string|null
     # @pattern: ^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?$
     endpoint: null
@@ -826,10 +834,10 @@ backup:
     # -- Private CAs of the store, as PEM.
     # @type: string|null
     ca: null
-    # -- Key with which the store encrypts new objects (SSE-KMS).
+    # -- Key with which the store encrypts new objects (SSE-KMS). Only for s3.
     # @type: string|null
     kmsKeyId: null
-    # -- Use the identities of the ServiceAccounts, such as IRSA, instead of access keys.
+    # -- Use the identities of the ServiceAccounts instead of keys, such as IRSA or the workload identity of AKS or GKE.
     cloudIdentity: false
     # -- Egress rules of the network policies that lead to the store.
     # @type: []object

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
@@ -42,4 +43,63 @@ func TestOneSecretForAllBackupJobs(t *testing.T) {
 	files, err := chart.Files(t, "backup: {sharedSecret: the-one, verify: {enabled: true}}", chart.Below(withBackups))
 	require.NoError(t, err)
 	assert.Equal(t, 5, strings.Count(chart.Join(files), `"the-one"`), "four Jobs and tend")
+}
+
+// storeClients returns the pods that call the store, by the name of their owner and of their network policy.
+func storeClients(t *testing.T, o chart.Objects) map[string]corev1.PodTemplateSpec {
+	t.Helper()
+	pods := map[string]corev1.PodTemplateSpec{"q-shepherd": o.Deployment(t, "q-shepherd").Spec.Template}
+	for _, object := range o.All {
+		if job, is := object.Typed.(*batchv1.CronJob); is {
+			pods[job.Name] = job.Spec.JobTemplate.Spec.Template
+		}
+	}
+	require.Len(t, pods, 5, "four Jobs and tend")
+	return pods
+}
+
+// addressesOf returns the destinations that a policy names by address, each with its first port.
+func addressesOf(policy *networkingv1.NetworkPolicy) (addresses []string) {
+	for _, rule := range policy.Spec.Egress {
+		for _, to := range rule.To {
+			if to.IPBlock != nil {
+				addresses = append(addresses, to.IPBlock.CIDR+":"+rule.Ports[0].Port.String())
+			}
+		}
+	}
+	return addresses
+}
+
+func TestEachIdentityGetsWhatItNeeds(t *testing.T) {
+	t.Parallel()
+	for store, want := range map[string]struct {
+		provider, label string
+		egress          []string
+	}{
+		"{cloudIdentity: true}":                                 {egress: []string{"169.254.170.23/32:80", "169.254.169.254/32:80"}},
+		"{provider: gcs, cloudIdentity: true}":                  {provider: "gcs", egress: []string{"169.254.169.254/32:80", "169.254.169.252/32:988"}},
+		"{provider: azure, account: acct, cloudIdentity: true}": {provider: "azure", label: "true"},
+		"{provider: azure, account: acct}":                      {provider: "azure"},
+	} {
+		o := chart.Render(t, "backup: {sharedSecret: s, verify: {enabled: true}, store: "+store+"}", chart.Below(withBackups))
+		for name, pod := range storeClients(t, o) {
+			env := map[string]string{}
+			for _, variable := range pod.Spec.Containers[0].Env {
+				env[variable.Name] = variable.Value
+			}
+			assert.Equal(t, want.provider, env["SHEPHERD_PROVIDER"], "%s with %s", name, store)
+			assert.Equal(t, want.label, pod.Labels["azure.workload.identity/use"], "%s with %s", name, store)
+			assert.Equal(t, want.egress, addressesOf(o.NetworkPolicy(t, name)), "%s with %s", name, store)
+		}
+		assert.NotContains(t, o.StatefulSet(t, chart.Fullname).Spec.Template.Labels, "azure.workload.identity/use")
+	}
+}
+
+func TestTendGetsOnlyTheAccountKeyOfAzure(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, "backup: {store: {provider: azure, account: acct}}", chart.Below(withBackups))
+	pod := o.Deployment(t, "q-shepherd").Spec.Template.Spec
+	volume := pod.Volumes[slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == "backup" })]
+	assert.Equal(t, []corev1.KeyToPath{{Key: "AZURE_STORAGE_KEY", Path: "AZURE_STORAGE_KEY"}}, volume.Secret.Items)
+	assert.Contains(t, pod.Containers[0].Env, corev1.EnvVar{Name: "SHEPHERD_ACCOUNT", Value: "acct"})
 }

@@ -285,6 +285,8 @@ var changed = map[string]string{
 	"backup.partSize":                                `backup: {partSize: 64Mi}`,
 	"backup.publicKeys":                              `backup: {publicKeys: [MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=]}`,
 	"backup.encryption.recipients":                   `backup: {encryption: {recipients: [age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg]}}`,
+	"backup.store.provider":                          `backup: {store: {provider: gcs, cloudIdentity: true, kmsKeyId: null}}`,
+	"backup.store.account":                           `backup: {store: {provider: azure, account: acct, kmsKeyId: null}}`,
 	"backup.store.egress":                            `backup: {store: {egress: [{}]}}`,
 	"backup.store.endpoint":                          `backup: {store: {endpoint: null}}`,
 	"backup.resources.limits":                        `backup: {resources: {limits: {cpu: 2}}}`,

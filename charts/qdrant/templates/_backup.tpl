@@ -52,6 +52,8 @@ Usage: {{ include "qdrant.backup.variables" (dict "BUCKET" "b") }}
 {{- define "qdrant.backup.storeEnv" -}}
 {{- $store := .Values.backup.store -}}
 {{- include "qdrant.backup.variables" (dict
+  "PROVIDER" (eq $store.provider "s3" | ternary "" $store.provider)
+  "ACCOUNT" $store.account
   "BUCKET" $store.bucket
   "PREFIX" ($store.prefix | default (printf "%s/%s" .Release.Namespace (include "qdrant.fullname" .)))
   "ENDPOINT" $store.endpoint
@@ -180,6 +182,13 @@ Usage: {{ include "qdrant.backup.rules" (dict "root" $ "name" "q-qdrant-backup")
   verbs: [create]
 {{- end }}
 
+{{/* The labels of the pods that call the store. Azure's webhook gives a token only to pods that ask for it. */}}
+{{- define "qdrant.backup.identityLabels" -}}
+{{- if and .Values.backup.enabled .Values.backup.store.cloudIdentity (eq .Values.backup.store.provider "azure") -}}
+azure.workload.identity/use: "true"
+{{- end -}}
+{{- end }}
+
 {{/* Egress to the store. */}}
 {{- define "qdrant.backup.egress" -}}
 {{- with .Values.backup.store -}}
@@ -188,7 +197,20 @@ Usage: {{ include "qdrant.backup.rules" (dict "root" $ "name" "q-qdrant-backup")
 {{- else -}}
 - ports:
     - {port: {{ include "qdrant.backup.port" $ }}, protocol: TCP}
-{{- if .cloudIdentity }}
+{{- if and .cloudIdentity (eq .provider "azure") }}
+{{- if ne (include "qdrant.backup.port" $) "443" }}
+    # Microsoft Entra ID.
+    - {port: 443, protocol: TCP}
+{{- end }}
+{{- else if eq .provider "gcs" }}
+# GKE's metadata server, with Dataplane V2 and without.
+- to: [{ipBlock: {cidr: 169.254.169.254/32}}]
+  ports:
+    - {port: 80, protocol: TCP}
+- to: [{ipBlock: {cidr: 169.254.169.252/32}}]
+  ports:
+    - {port: 988, protocol: TCP}
+{{- else if .cloudIdentity }}
 # The agent of EKS Pod Identity, and the metadata service.
 - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: 169.254.169.254/32}}]
   ports:

@@ -52,6 +52,26 @@
 {{- if and $v.backup.store.pathStyle $v.backup.store.virtualHostedStyle -}}
 {{- $wrong = append $wrong "backup.store.virtualHostedStyle: conflicts with backup.store.pathStyle; set only one of them" -}}
 {{- end -}}
+{{- $store := $v.backup.store -}}
+{{- $azure := eq $store.provider "azure" -}}
+{{- if and $azure (not $store.account) -}}
+{{- $wrong = append $wrong "backup.store.account: Azure needs the storage account of the container; set it to its name" -}}
+{{- end -}}
+{{- if and $store.account (not $azure) -}}
+{{- $wrong = append $wrong "backup.store.provider: only Azure has storage accounts; set it to azure, or remove backup.store.account" -}}
+{{- end -}}
+{{- if and $azure (gt (include "qdrant.backup.partMiB" . | int) 4000) -}}
+{{- $wrong = append $wrong "backup.partSize: Azure refuses parts above 4000Mi; set it lower, and persistence.data.size to at most 25Ti" -}}
+{{- end -}}
+{{- if and (eq $store.provider "gcs") (not $store.cloudIdentity) -}}
+{{- $wrong = append $wrong "backup.store.cloudIdentity: the provider gcs takes no key; set it to true, or use an HMAC key with the provider s3" -}}
+{{- end -}}
+{{- if and (ne $store.provider "s3") $store.cloudIdentity (hasPrefix "http:" (toString $store.endpoint)) -}}
+{{- $wrong = append $wrong "backup.store.endpoint: the token of a workload identity needs TLS; set a URL with https" -}}
+{{- end -}}
+{{- if and (ne $store.provider "s3") $store.kmsKeyId -}}
+{{- $wrong = append $wrong "backup.store.kmsKeyId: only S3 takes it; set it to null, and make the key the default of the bucket or storage account" -}}
+{{- end -}}
 {{- if and $v.backup.verify.enabled (not $v.backup.sharedSecret) (eq ($v.backup.verify.namespace | default .Release.Namespace) .Release.Namespace) -}}
 {{- $wrong = append $wrong "backup.verify.namespace: with an identity in its namespace, the release could read all old backups; set it to another namespace" -}}
 {{- end -}}

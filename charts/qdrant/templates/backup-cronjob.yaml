@@ -43,7 +43,8 @@ spec:
       {{- end }}
       template:
         metadata:
-          {{- include "qdrant.helper.metadata" (dict "root" $ "labels" .labels) | nindent 10 }}
+          {{- $labels := merge (include "qdrant.backup.identityLabels" $ | fromYaml) .labels }}
+          {{- include "qdrant.helper.metadata" (dict "root" $ "labels" $labels) | nindent 10 }}
         spec:
           {{- include "qdrant.helper.podOptions" $ | nindent 10 }}
           restartPolicy: Never

@@ -17,7 +17,8 @@ spec:
       {{- include "qdrant.shepherd.selectorLabels" . | nindent 6 }}
   template:
     metadata:
-      {{- include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.shepherd.selectorLabels" "port" 6338) | nindent 6 }}
+      {{- $labels := merge (include "qdrant.backup.identityLabels" . | fromYaml) (include "qdrant.shepherd.selectorLabels" . | fromYaml) }}
+      {{- include "qdrant.helper.metadata" (dict "root" . "labels" $labels "port" 6338) | nindent 6 }}
     spec:
       {{- include "qdrant.helper.podOptions" . | nindent 6 }}
       serviceAccountName: {{ include "qdrant.shepherd.name" . | quote }}
@@ -136,7 +137,8 @@ spec:
             secretName: {{ .Values.backup.sharedSecret | default .Values.backup.existingSecret | quote }}
             optional: true
             items:
-              {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN" }}
+              {{- $ofAmazon := list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" "AWS_SESSION_TOKEN" }}
+              {{- range eq .Values.backup.store.provider "azure" | ternary (list "AZURE_STORAGE_KEY") $ofAmazon }}
               - {key: {{ . }}, path: {{ . }}}
               {{- end }}
         {{- end }}

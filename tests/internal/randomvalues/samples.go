@@ -113,6 +113,8 @@ var samples = parse(map[string][]string{
 	"rollout.permitFor":                      {`30s`, `1m`},
 	"backup.store.bucket":                    {`backups`, `a.b-1`},
 	"backup.store.endpoint":                  {`null`, `"http://a:1"`, `"https://a.b"`},
+	"backup.store.provider":                  {`s3`},
+	"backup.store.account":                   {`null`},
 	"backup.store.egress":                    {`[]`, `[{to: [{podSelector: {}}]}]`},
 	"backup.encryption.recipients":           {`[age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]`},
 	"backup.verify.namespace":                {`kube-public`},
