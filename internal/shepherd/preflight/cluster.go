@@ -59,6 +59,7 @@ type Cluster struct {
 	Classes         List[storagev1.StorageClass]
 	SnapshotClasses List[SnapshotClass]
 	Prometheuses    List[Prometheus]
+	Webhooks        List[metav1.PartialObjectMetadata]
 }
 
 // Observe reads the cluster. Its only other requests are access reviews, which the API server does not store.
@@ -88,6 +89,7 @@ func Observe(ctx context.Context, api kubernetes.Interface, namespace, release s
 		Classes:           list[storagev1.StorageClass](ctx, api, "/apis/storage.k8s.io/v1/storageclasses"),
 		SnapshotClasses:   list[SnapshotClass](ctx, api, "/apis/snapshot.storage.k8s.io/v1/volumesnapshotclasses"),
 		Prometheuses:      list[Prometheus](ctx, api, "/apis/monitoring.coreos.com/v1/prometheuses"),
+		Webhooks:          list[metav1.PartialObjectMetadata](ctx, api, "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"),
 	}
 	for _, group := range groups.Groups {
 		cluster.Groups = append(cluster.Groups, group.Name)

@@ -70,6 +70,7 @@ var checks = []struct {
 	{"storage class", checkClasses},
 	{"volume expansion", checkExpansion},
 	{"volume snapshots", checkSnapshots},
+	{"backup identity", checkBackupIdentity},
 	{"metrics-server", checkMetricsServer},
 	{"Prometheus operator", checkOperator},
 	{"Prometheus selectors", checkSelectors},

@@ -82,7 +82,7 @@ func TestACompleteClusterMeetsEveryNeed(t *testing.T) {
 		assert.Equal(t, want, f.Status, f)
 		assert.Nil(t, f.Values, f)
 	}
-	assert.Len(t, report.Findings, len(checks)-2, "all but node upgrades and other APIs")
+	assert.Len(t, report.Findings, len(checks)-3, "all but node upgrades, backup identity and other APIs")
 }
 
 const (
@@ -95,6 +95,10 @@ const (
 	ownClass   = "{storageClass: {create: false}, persistence: {data: {storageClass: own}, snapshots: {storageClass: own}}}"
 	fileSystem = "csi.storage.k8s.io/fstype: xfs"
 )
+
+func identityOf(provider string) string {
+	return "backup: {enabled: true, store: {cloudIdentity: true, provider: " + provider + "}}"
+}
 
 var findings = map[string]struct {
 	cluster, values, need string
@@ -133,6 +137,19 @@ var findings = map[string]struct {
 		cluster: onGKE, need: "node upgrades", status: Warning, fitted: "{terminationGracePeriodSeconds: 3600, rollout: {maxWait: 20m, permitFor: 3m}}",
 	},
 	"upgrades of many pods": {cluster: onAKS, values: "autoscaling: {maxReplicas: 13}", need: "node upgrades", status: Warning},
+
+	"Azure's webhook": {
+		cluster: "webhooks: {items: [{metadata: {name: azure-wi-webhook-mutating-webhook-configuration}}]}",
+		values:  identityOf("azure"), need: "backup identity", status: Met,
+	},
+	"GKE's metadata server": {
+		cluster: nodes("{metadata: {labels: {iam.gke.io/gke-metadata-server-enabled: 'true'}}}"),
+		values:  identityOf("gcs"), need: "backup identity", status: Met,
+	},
+	"AKS without identities":   {cluster: onAKS, values: identityOf("azure"), need: "backup identity", status: Unmet},
+	"GKE without identities":   {cluster: onGKE, values: identityOf("gcs"), need: "backup identity", status: Warning},
+	"Google's identity on EKS": {values: identityOf("gcs"), need: "backup identity", status: Unmet},
+	"Amazon's identity on AKS": {cluster: onAKS, values: identityOf("s3"), need: "backup identity", status: Warning},
 
 	"the driver of GKE": {
 		cluster: onGKE, values: "storageClass: {parameters: {throughput: '250'}}", need: "CSI driver", status: Unmet,

@@ -22,6 +22,7 @@ storageClass: {name: qdrant-fast, provisioner: ebs.csi.aws.com, allowVolumeExpan
 networkPolicy:
   enabled: true
   metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+backup: {store: {provider: s3}}
 tls: {issuer: secret}
 auth: {keys: {apiKey: api-key, readOnlyApiKey: read-only-api-key}}
 `
@@ -67,11 +68,18 @@ type Settings struct {
 		Enabled   bool
 		ClassName string
 	}
+	Backup struct {
+		Enabled bool
+		Store   struct {
+			Provider      string
+			CloudIdentity bool
+		}
+	}
 
-	Shepherd, Guard, Proxy, Backup toggle
-	Rebalance                      struct{ ReadNodeZones bool }
-	Recovery                       struct{ ReplaceLostNodes bool }
-	Metrics                        struct{ ServiceMonitor, PodMonitor, PrometheusRule monitor }
+	Shepherd, Guard, Proxy toggle
+	Rebalance              struct{ ReadNodeZones bool }
+	Recovery               struct{ ReplaceLostNodes bool }
+	Metrics                struct{ ServiceMonitor, PodMonitor, PrometheusRule monitor }
 
 	Mesh         struct{ Provider string }
 	LoadBalancer struct {
