@@ -29,9 +29,14 @@ func CopySnapshot(to io.Writer, from io.Reader) error {
 func WalkSnapshot(to io.Writer, from io.Reader, visit func(name string, content io.Reader) error) error {
 	ends := &ends{from: from, to: to}
 	err := checkSnapshot(bufio.NewReaderSize(io.TeeReader(ends, ends), bufferSize), visit)
+	return ends.explain(err)
+}
+
+// explain returns the error of the sender or the receiver of a snapshot, or else what is wrong with it.
+func (e *ends) explain(err error) error {
 	switch {
-	case ends.err != nil:
-		return ends.err
+	case e.err != nil:
+		return e.err
 	case err != nil:
 		return fmt.Errorf("the server sent an incomplete snapshot, and its log says why: %w", err)
 	}
@@ -57,14 +62,22 @@ func checkSnapshot(stream io.Reader, visit func(string, io.Reader) error) error 
 			return fmt.Errorf("reading the tar at %q: %w", last, err)
 		}
 	}
+	if err := checkEnd(last, int64(offset)-end, folders); err != nil {
+		return err
+	}
+	_, err := io.Copy(io.Discard, stream)
+	return err
+}
+
+// checkEnd judges a tar by its last entry, the bytes after that, and its top folders.
+func checkEnd(last string, footer int64, folders map[string]bool) error {
 	switch {
 	case last != lastEntry:
 		return fmt.Errorf("the tar ends with %q instead of %s", last, lastEntry)
-	case int64(offset)-end < footerSize:
+	case footer < footerSize:
 		return errors.New("the tar has no footer")
 	case !folders["segments"] || !folders["wal"]:
 		return errors.New("the tar lacks the segments or the write-ahead log")
 	}
-	_, err := io.Copy(io.Discard, stream)
-	return err
+	return nil
 }
