@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# restore-without-shepherd.sh FOLDER ID COLLECTION URL... restores one collection of a backup with standard tools: mc or
-# aws, age, zstd, tar, jq, sha256sum and curl. docs/operations/restore.md explains the steps.
+# restore-without-shepherd.sh FOLDER ID COLLECTION URL... restores one collection of a backup with standard tools: mc,
+# aws or rclone, age, zstd, tar, jq, sha256sum and curl. docs/operations/restore.md explains the steps.
 #
-#   FOLDER   ALIAS/BUCKET/PREFIX for mc, or s3://BUCKET/PREFIX for aws
+#   FOLDER   ALIAS/BUCKET/PREFIX for mc, s3://BUCKET/PREFIX for aws, or REMOTE:BUCKET/PREFIX for rclone
 #   URL...   the REST address of every peer
 #
 # IDENTITY names the file with the private key of age, and QDRANT_API_KEY has the API key. REPLICAS is the number of
-# replicas of each shard, 1 by default. TMPDIR needs room for the largest shard.
+# replicas of each shard, 1 by default. TMPDIR needs room for twice the largest shard.
 # shellcheck disable=SC2016 # the variables in single quotes belong to jq
 set -euo pipefail
 [ $# -ge 4 ] || { sed -n '2,9s/^# \{0,1\}//p' "$0" >&2; exit 2; }
@@ -17,7 +17,13 @@ trap 'rm -rf "$work"' EXIT
 path=collections/$(jq -rn --arg name "$name" '$name | @uri')
 
 fail() { echo "$*" >&2; exit 1; }
-get() { if [[ $folder == s3://* ]]; then aws s3 cp "$folder/$1" -; else mc cat "$folder/$1"; fi </dev/null; }
+get() {
+  case ${folder%%/*} in
+    s3:) aws s3 cp "$folder/$1" - ;;
+    *:*) rclone cat "$folder/$1" ;;
+    *) mc cat "$folder/$1" ;;
+  esac </dev/null
+}
 decrypt() { if [[ $1 == *.age ]]; then age --decrypt --identity "${IDENTITY:?}"; else cat; fi; }
 decompress() { if [[ ${1%.age} == *.zst ]]; then zstd --decompress --stdout; else cat; fi; }
 field() { jq -c "$@" "$work/collection"; }
@@ -39,7 +45,10 @@ first=$1
 call() { request --request "$1" "$first/$2" --header 'Content-Type: application/json' --data-binary "$3"; }
 
 [ "$(jq . <<<9007199254740993)" = 9007199254740993 ] || fail "this jq rounds large numbers: install 1.7 or later"
-manifest=$(get "v1/manifests/$id.json")
+# rclone prints nothing for a missing object, and does not fail.
+manifest=$(get "v2/manifests/$id.json" 2>/dev/null) || true
+[ -n "$manifest" ] || manifest=$(get "v1/manifests/$id.json") || true
+[ -n "$manifest" ] || fail "$folder has no readable backup $id in v1/manifests or v2/manifests"
 unpack "$(jq .signed.contents <<<"$manifest")" "$work/contents"
 jq -e --arg name "$name" '.collections[] | select(.name == $name)' "$work/contents" >"$work/collection" ||
   fail "the backup has no collection $name; it has $(jq -c '[.collections[].name]' "$work/contents")"
@@ -85,8 +94,11 @@ remove_deleted() {
   while read -r batch; do call POST "$path/points/delete?wait=true" "$batch"; done <"$work/deletes"
 }
 
-while read -r shard object; do
-  unpack "$object" "$work/shard.tar"
+while read -r shard objects; do
+  while read -r object; do
+    unpack "$object" "$work/part"
+    cat "$work/part"
+  done < <(jq -c '.[]' <<<"$objects") >"$work/shard.tar"
   [ "$(tar --list --file "$work/shard.tar" | tail -n 1)" = shard_config.json ] || fail "shard $shard is not complete"
   : >"$work/peers"
   for url in "$@"; do
@@ -100,7 +112,12 @@ while read -r shard object; do
   sent=$(($(sort -u "$work/peers" | wc -l)))
   [ "$sent" = "$replicas" ] || fail "shard $shard went to $sent of $replicas replicas: delete $name, and name every peer"
   remove_deleted "$shard" "$holder"
-done < <(field -r '.shards[]? | "\(.id) \(.object | tojson)"')
+done < <(field -r '.shards[]? | "\(.id) \(.shared + .log + [.object] | tojson)"')
+
+# The server indexes the points of a log after the next write, such as this delete of no point.
+while read -r key; do
+  call POST "$path/points/delete?wait=true" "{\"filter\": {\"must\": [{\"has_id\": []}]}, \"shard_key\": $key}"
+done < <(field '[.shards[]? | select(.log) | .shardKey] | unique[]')
 call PATCH "$path" "$(field '{strict_mode_config: {enabled: (.config.strict_mode_config.enabled // false)}}')"
 field -r '.shards[]? | select(.suspect) | "shard \(.id) may hold deleted points: \(.suspect)"' >&2
 

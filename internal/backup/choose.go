@@ -28,6 +28,8 @@ type candidate struct {
 	points int64
 	// lacks counts the points that only other replicas have.
 	lacks int64
+	// offer is zero unless the backup is incremental.
+	offer
 }
 
 // attempts is what the earlier attempts to copy one shard have tried.
@@ -73,6 +75,7 @@ func (t *taker) choose(
 			return candidate{}, err
 		}
 	}
+	t.readOffers(ctx, task, candidates)
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -151,8 +154,8 @@ func lasting(err error) bool {
 	return errors.Is(err, compare.ErrBehind) || clusterapi.HasStatus(err, http.StatusTooManyRequests, http.StatusBadRequest)
 }
 
-// bestCandidate prefers the fullest replica, then the one that has failed least often for this shard, then one that is
-// not optimizing, and then the peer that has streamed the fewest shards.
+// bestCandidate prefers the fullest replica, then the one that has failed least often for this shard, then the one with
+// the most stored segments, then one that is not optimizing, and then the peer that has streamed the fewest shards.
 func bestCandidate(candidates []candidate, failures, streams map[clusterapi.PeerID]int) candidate {
 	optimizing := func(c candidate) int {
 		if c.status.Optimizing() {
@@ -164,6 +167,7 @@ func bestCandidate(candidates []candidate, failures, streams map[clusterapi.Peer
 		return cmp.Or(
 			cmp.Compare(a.lacks, b.lacks),
 			cmp.Compare(failures[a.id], failures[b.id]),
+			cmp.Compare(b.storedBytes, a.storedBytes),
 			cmp.Compare(optimizing(a), optimizing(b)),
 			cmp.Compare(streams[a.id], streams[b.id]),
 		)

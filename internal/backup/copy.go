@@ -24,6 +24,9 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 	if !t.wanted(task.source.Name) {
 		return nil
 	}
+	if done, err := t.copyFromLog(ctx, task); done || err != nil {
+		return err
+	}
 	tried := &attempts{streams: map[clusterapi.PeerID]int{}}
 	err := t.Cluster.Retry(ctx, func() error {
 		if err := t.Window.check(time.Now()); err != nil {
@@ -55,9 +58,8 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 
 // concernsAll reports whether the shards of other collections would fail in the same way.
 func (t *taker) concernsAll(ctx context.Context, err error) bool {
-	_, ofStore := errors.AsType[store.CallError](err)
 	windowClosed := t.Window.check(time.Now()) != nil
-	if ofStore || windowClosed || ctx.Err() != nil {
+	if ofStore(err) || windowClosed || ctx.Err() != nil {
 		return true
 	}
 	_, noMajority := t.Cluster.Majority(ctx)
@@ -89,7 +91,7 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 	if err := t.excludeDeleted(ctx, task, from, &snapshot); err != nil {
 		return err
 	}
-	if err := t.storeSnapshot(ctx, task, from, &snapshot); err != nil {
+	if err := t.storeReplica(ctx, task, from, &snapshot); err != nil {
 		return err
 	}
 	// A point may have replaced another one since the first list. Without a second list, a restore would remove the new
@@ -113,25 +115,60 @@ func (t *taker) noteCopied(ctx context.Context, task task, snapshot catalog.Snap
 	if err := t.Catalog.NoteProgress(ctx, t.summary.ID, task.name, snapshot); err != nil {
 		return err
 	}
+	t.include(task, snapshot)
+	return nil
+}
+
+// include is noteCopied for a snapshot that a continued backup need not know of.
+func (t *taker) include(task task, snapshot catalog.Snapshot) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.snapshots[task.name] = snapshot
 	t.Progress.Done.Add(1)
-	return nil
 }
 
+// storeReplica stores a replica in the way that the options ask for, and that its server allows.
+func (t *taker) storeReplica(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) error {
+	if t.Catalog.Incremental && len(from.stored) == 0 {
+		t.Log.Info("copying shard " + task.String() + " whole: " + from.whyWhole)
+	}
+	if t.followsLog(task) {
+		snapshot.Cursor = &catalog.Cursor{Lineage: t.lineage(task), Segments: snapshot.Started, Peer: from.id, Server: from.server}
+	}
+	switch {
+	case !from.shares:
+		open := func(ctx context.Context) (io.ReadCloser, error) {
+			return from.peer.StreamShard(ctx, task.source.Name, task.shard)
+		}
+		return t.storeSnapshot(ctx, task, from, snapshot, method{open: open, copy: archive.CopySnapshot})
+	case snapshot.Cursor != nil:
+		return t.storeWithLog(ctx, task, from, snapshot)
+	default:
+		_, err := t.storeSegments(ctx, task, from, snapshot, false)
+		return err
+	}
+}
+
+// method is a way to ask for a snapshot, and to write its object.
+type method struct {
+	open func(context.Context) (io.ReadCloser, error)
+	copy func(to io.Writer, snapshot io.Reader) error
+}
+
+// mostBytes bounds the size of a snapshot. The server's estimate leaves out indexes and quantized vectors. The chart's
+// qdrant.backup.partMiB has the same margin.
+func (c candidate) mostBytes() int64 { return (c.status.VectorsBytes + c.status.PayloadsBytes) * 3 / 2 }
+
 // storeSnapshot completes the object only if the replica is still Active at the end of its stream.
-func (t *taker) storeSnapshot(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) (err error) {
-	// The server's estimate leaves out indexes and quantized vectors. The chart's qdrant.backup.partMiB has the same margin.
-	most := (from.status.VectorsBytes + from.status.PayloadsBytes) * 3 / 2
+func (t *taker) storeSnapshot(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot, how method) (err error) {
 	produce := func(to io.Writer) (err error) {
-		snapshot.Points, err = t.stream(ctx, to, from, task)
+		snapshot.Points, err = t.stream(ctx, to, from, task, how)
 		if err != nil {
 			return err
 		}
 		return t.checkStillActive(ctx, task, from.id)
 	}
-	snapshot.Object, err = t.Catalog.WriteSized(ctx, t.summary.ID, task.name, ".tar", most, t.Format, produce)
+	snapshot.Object, err = t.Catalog.WriteSized(ctx, t.summary.ID, task.name, ".tar", from.mostBytes(), t.Format, produce)
 	return err
 }
 
@@ -155,7 +192,7 @@ func (t *taker) checkStillActive(ctx context.Context, task task, peer clusterapi
 }
 
 // stream writes the snapshot of a replica, and counts its points.
-func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task task) (catalog.Counts, error) {
+func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task task, how method) (catalog.Counts, error) {
 	ctx, meter, stop := t.Progress.meter(ctx)
 	defer stop()
 	at := replica{peer: from.peer, collection: task.source.Name, shard: task.shard}
@@ -163,7 +200,7 @@ func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task t
 	if err != nil {
 		return catalog.Counts{}, err
 	}
-	body, err := at.peer.StreamShard(ctx, at.collection, at.shard)
+	body, err := how.open(ctx)
 	if err != nil {
 		return catalog.Counts{}, err
 	}
@@ -178,7 +215,7 @@ func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task t
 		after, err = at.count(ctx)
 		return err
 	})
-	if err := archive.CopySnapshot(io.MultiWriter(meter, to), snapshot); err != nil {
+	if err := how.copy(to, io.TeeReader(snapshot, meter)); err != nil {
 		stop()
 		_ = counting.Wait()
 		return catalog.Counts{}, err

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +28,7 @@ func (j Job) fill(ctx context.Context, p Plan, t Target, shards []catalog.Shard,
 		return err
 	}
 	return inParallel(ctx, j.Parallel, shards, func(ctx context.Context, s catalog.Shard) error {
-		return j.fillPatiently(ctx, p, s, replica{collection: t.As, shard: ids[s.ID]}, then)
+		return s.Blame(j.fillPatiently(ctx, p, s, replica{collection: t.As, shard: ids[s.ID]}, then))
 	})
 }
 
@@ -145,14 +146,46 @@ func (j Job) send(ctx context.Context, p Plan, s catalog.Shard, at replica, to c
 			return err
 		})
 	}
-	downloadErr := j.Catalog.Read(ctx, io.MultiWriter(writers...), s.Object, p.options.Identities)
+	downloadErr := j.download(ctx, io.MultiWriter(writers...), s.Tar(), p.options.Identities)
 	for _, pipe := range pipes {
 		_ = pipe.CloseWithError(downloadErr)
 	}
-	meter.stall.Reset(stallTimeout + time.Duration(s.Object.Bytes/unpackRate)*time.Second)
+	meter.stall.Reset(stallTimeout + time.Duration(s.Bytes()/unpackRate)*time.Second)
 	uploadErr := uploads.Wait()
 	if downloadErr != nil {
 		return downloadErr
 	}
 	return uploadErr
+}
+
+func (j Job) download(ctx context.Context, to io.Writer, objects []catalog.Object, identities archive.Identities) error {
+	for _, o := range objects {
+		if err := j.Catalog.Read(ctx, to, o, identities); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startOptimizers has the points of the logs indexed, which a server does only after the next write. A collection update
+// would start the optimizers too, but could undo the deletes of removeDeleted.
+func (j Job) startOptimizers(ctx context.Context, t Target) error {
+	hasLog := func(s catalog.Shard) bool { return s.Log != nil }
+	noPoint := object{"must": []object{{"has_id": []int{}}}}
+	for _, shards := range groupByKey(t.Shards) {
+		if !slices.ContainsFunc(shards, hasLog) {
+			continue
+		}
+		var keys []json.RawMessage
+		if shards[0].Key != nil {
+			keys = append(keys, shards[0].Key)
+		}
+		err := j.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
+			return m.Leader.DeleteMatching(ctx, t.As, keys, noPoint)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -77,7 +77,7 @@ type Target struct {
 func (t Target) Size() (points, bytes int64) {
 	for _, s := range t.Shards {
 		points += s.Points.After
-		bytes += s.Object.Bytes
+		bytes += s.Bytes()
 	}
 	return points, bytes
 }
@@ -282,9 +282,9 @@ func (p Plan) checkRoom(parallel int) error {
 	for _, t := range p.Collections {
 		var sizes []int64
 		for _, s := range t.pending() {
-			need += s.Object.Bytes * int64(s.Replicas)
-			largest = max(largest, s.Object.Bytes)
-			sizes = append(sizes, s.Object.Bytes)
+			need += s.Bytes() * int64(s.Replicas)
+			largest = max(largest, s.Bytes())
+			sizes = append(sizes, s.Bytes())
 		}
 		slices.Sort(sizes)
 		uploads = max(uploads, sum(sizes[max(0, len(sizes)-parallel):]))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -34,7 +35,7 @@ type Progress struct {
 	limiter *rate.Limiter
 }
 
-// burst is at least the size of any write of package archive.
+// burst is the most that the limiter lets pass at once.
 const burst = 1 << 20
 
 // NewProgress returns a Progress that lets so many bytes pass in a second; 0 means any number.
@@ -72,5 +73,10 @@ func (m *meter) Write(p []byte) (int, error) {
 	if m.progress.limiter == nil {
 		return len(p), nil
 	}
-	return len(p), m.progress.limiter.WaitN(m.ctx, len(p))
+	for piece := range slices.Chunk(p, burst) {
+		if err := m.progress.limiter.WaitN(m.ctx, len(piece)); err != nil {
+			return 0, err
+		}
+	}
+	return len(p), nil
 }

@@ -38,7 +38,7 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (Pruned, erro
 	if err != nil {
 		return Pruned{}, &retention.Doubt{Rule: "listing", Text: err.Error()}
 	}
-	if err := o.acceptShrink(ctx, c, in.backups); err != nil {
+	if err := o.acceptShrink(ctx, c.WithIncremental(in.incremental[o.AcceptShrink]), in.backups); err != nil {
 		return Pruned{}, err
 	}
 	doomed, p, doubt := o.decide(in, time.Now(), c.Store.Skew())
@@ -47,7 +47,7 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (Pruned, erro
 		return p, doubt
 	}
 	for _, id := range doomed {
-		err := c.Delete(ctx, id)
+		err := c.WithIncremental(in.incremental[id]).Delete(ctx, id)
 		switch {
 		case errors.Is(err, store.ErrLocked):
 			p.Locked = append(p.Locked, id)
@@ -57,7 +57,33 @@ func Prune(ctx context.Context, c catalog.Catalog, o PruneOptions) (Pruned, erro
 			p.Deleted = append(p.Deleted, id)
 		}
 	}
-	return p, doubt
+	// Without a sound backup, the objects may be all that is left of a cluster.
+	if doubt != nil || p.Kept == 0 {
+		return p, doubt
+	}
+	notes, err := sweep(ctx, c)
+	p.Notes = append(p.Notes, notes...)
+	return p, err
+}
+
+// sweep deletes the objects that no incremental backup uses any more.
+func sweep(ctx context.Context, c catalog.Catalog) (notes []string, _ error) {
+	swept, err := c.Sweep(ctx)
+	if swept.Deleted > 0 {
+		notes = append(notes, fmt.Sprintf("deleted %d objects that no backup uses", swept.Deleted))
+	}
+	if swept.Locked > 0 {
+		notes = append(notes, fmt.Sprintf("object lock still protects %d objects that no backup uses", swept.Locked))
+	}
+	if len(swept.Unreadable) > 0 {
+		notes = append(notes, fmt.Sprintf("%d incremental backups cannot be read, such as %s, so all objects stay that they may use",
+			len(swept.Unreadable), swept.Unreadable[0]))
+	}
+	// The objects may be those of another cluster, which this one's policy need not cover.
+	if errors.Is(err, store.ErrDenied) && !c.Incremental {
+		return append(notes, err.Error()), nil
+	}
+	return notes, err
 }
 
 // acceptShrink notes the acceptance in the list of backups, and in the store unless this is a dry run.
@@ -85,8 +111,12 @@ func (o PruneOptions) inventory(ctx context.Context, c catalog.Catalog) (invento
 	if err != nil {
 		return inventory{}, err
 	}
-	in := inventory{abandoned: abandoned}
+	in := inventory{abandoned: abandoned, incremental: map[catalog.ID]bool{}}
+	for id, run := range abandoned {
+		in.incremental[id] = run.Incremental
+	}
 	for _, b := range list {
+		in.incremental[b.ID] = b.Incremental
 		in.backups = append(in.backups, retention.Backup{
 			ID:       string(b.ID),
 			At:       b.Started,

@@ -23,6 +23,8 @@ type inventory struct {
 	backups []retention.Backup
 	// abandoned are the runs that never had a manifest.
 	abandoned map[catalog.ID]catalog.Run
+	// incremental has the backups and runs of the format v2.
+	incremental map[catalog.ID]bool
 }
 
 // counts returns the number of backups of each cluster.

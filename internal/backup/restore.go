@@ -58,7 +58,7 @@ func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions, to de
 	if err != nil && !o.AcceptDifferences {
 		return p, err
 	}
-	sizes, err := j.Catalog.Sizes(ctx, b.ID)
+	sizes, err := j.Catalog.WithIncremental(b.Incremental).Sizes(ctx, b.ID)
 	if err != nil {
 		return p, err
 	}
@@ -148,8 +148,7 @@ func (j Job) giveUp(ctx context.Context, t Target, cause error) (goOn bool, expl
 	if err := j.discard(ctx, t.As); err != nil {
 		return false, fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, cause, err)
 	}
-	_, ofStore := errors.AsType[store.CallError](cause)
-	storeFails := ofStore && !errors.Is(cause, store.ErrNotFound)
+	storeFails := ofStore(cause) && !errors.Is(cause, store.ErrNotFound)
 	return !storeFails, fmt.Errorf("restoring collection %s: %w; nothing of it is left: "+
 		"repeat the restore when the cause is gone, or take %s from an earlier --backup", t.As, cause, t.Name)
 }
@@ -207,6 +206,9 @@ func (j Job) restoreCollection(ctx context.Context, p Plan, t Target) error {
 		return j.writeMark(ctx, t.As, mark.String())
 	})
 	if err != nil {
+		return err
+	}
+	if err := j.startOptimizers(ctx, t); err != nil {
 		return err
 	}
 	if err := j.complete(ctx, p, t); err != nil {

@@ -41,7 +41,8 @@ func (t *taker) begin(ctx context.Context, runs map[catalog.ID]catalog.Run, sour
 	t.Progress.Cluster.Store(&cluster)
 	runs = ownRuns(runs, cluster, t.TakeOver)
 	t.abortUploads(ctx, runs)
-	if id := resumable(runs, t.began, min(t.ResumeWithin, MaxResume)); id != "" {
+	id := resumable(runs, t.began, min(t.ResumeWithin, MaxResume))
+	if id != "" && runs[id].Incremental == t.Catalog.Incremental {
 		snapshots, err := t.Catalog.Progress(ctx, id)
 		if err == nil {
 			t.summary.ID = id

@@ -35,6 +35,8 @@ type TakeOptions struct {
 	Exclude Patterns
 	// TakeOver are other clusters whose unfinished backups count as those of this one.
 	TakeOver []string
+	// Sharing applies if the catalog is incremental.
+	Sharing
 }
 
 // Taken is the result of a backup.
@@ -62,6 +64,8 @@ type taker struct {
 	process string // tells this run from others
 	began   time.Time
 	notes   []string
+	// base is what an incremental backup can take from the one before.
+	base base
 
 	mu          sync.Mutex
 	snapshots   map[string]catalog.Snapshot // by name
@@ -104,6 +108,9 @@ func (t *taker) take(ctx context.Context) error {
 		return fmt.Errorf("the cluster has no collections, so %w", ErrEmpty)
 	}
 	if err := t.begin(ctx, runs, first); err != nil {
+		return err
+	}
+	if err := t.pin(ctx, runs); err != nil {
 		return err
 	}
 	return t.copyAndCommit(ctx, first, server)
@@ -260,6 +267,8 @@ type task struct {
 	source source
 	shard  clusterapi.ShardID
 	name   string
+	// key is its shard key, or nil.
+	key json.RawMessage
 }
 
 func (t task) String() string { return fmt.Sprintf("%s/%d", t.source.Name, t.shard) }
@@ -273,7 +282,7 @@ func (t *taker) attach(sources []source) (missing []task) {
 			snapshot, found := t.snapshots[name]
 			s.Shards[i].Snapshot = snapshot
 			if !found {
-				missing = append(missing, task{s, shard.ID, name})
+				missing = append(missing, task{source: s, shard: shard.ID, name: name, key: shard.Key})
 			}
 			all++
 		}
@@ -297,6 +306,7 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 	if err := t.Catalog.Commit(context.WithoutCancel(ctx), contents, t.Format); err != nil {
 		return err
 	}
+	t.checkLock(ctx)
 	if len(t.failed) > 0 {
 		return fmt.Errorf("backup %s %w, with %d collections; repair the others, or leave them out with --exclude (backup.exclude): %s",
 			t.summary.ID, ErrPartial, t.summary.Collections, failures(t.failed))
@@ -309,7 +319,7 @@ func (t *taker) noteCaveats(sources []source) {
 	var resumed []time.Time
 	for _, s := range sources {
 		for _, shard := range s.Shards {
-			if shard.Started.Before(t.began) {
+			if shard.Started.Before(t.began) && !shard.Started.Before(t.summary.Started) {
 				resumed = append(resumed, shard.Started)
 			}
 			if shard.Suspect != "" {

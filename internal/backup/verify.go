@@ -10,7 +10,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
@@ -54,13 +53,15 @@ func (j Job) Verify(ctx context.Context, id catalog.ID, identities archive.Ident
 		err = fmt.Errorf("backup %s could not be verified: %w", b.ID, err)
 	}
 	b.Verification = &result
+	if catalog.Lost(err) {
+		err = errors.Join(err, j.Catalog.NoteDamage(ctx, b, result.At, err))
+	}
 	return b, errors.Join(err, j.Catalog.NoteVerification(ctx, b, result, found))
 }
 
 // inconclusive reports whether a failed verification says nothing about a backup. It never clears a known problem.
 func inconclusive(b catalog.Backup, failure error) bool {
-	provesDamage := errors.Is(failure, archive.ErrDamaged) || errors.Is(failure, store.ErrNotFound)
-	return b.Problem() == "" && !provesDamage
+	return b.Problem() == "" && !catalog.Lost(failure)
 }
 
 func (j Job) verifyCollections(ctx context.Context, p Plan, found catalog.Fingerprints) error {
@@ -89,13 +90,13 @@ func batches(shards []catalog.Shard) [][]catalog.Shard {
 	var batch []catalog.Shard
 	var size int64
 	for _, s := range shards {
-		if size > 0 && size+s.Object.Bytes > batchBytes {
+		if size > 0 && size+s.Bytes() > batchBytes {
 			all = append(all, batch)
 			batch = nil
 			size = 0
 		}
 		batch = append(batch, s)
-		size += s.Object.Bytes
+		size += s.Bytes()
 	}
 	return append(all, batch)
 }

@@ -159,6 +159,20 @@ func (c *Client) Version(ctx context.Context) (string, error) {
 	return about.Version, nil
 }
 
+// Process tells one run of a server from the next.
+type Process struct {
+	Version string    `json:"version"`
+	Started time.Time `json:"startup"`
+}
+
+// Process returns the version and the start of the server.
+func (c *Client) Process(ctx context.Context) (Process, error) {
+	telemetry, err := result[struct {
+		App Process `json:"app"`
+	}](ctx, c, "reading the start of the server", http.MethodGet, "/telemetry?details_level=0", nil)
+	return telemetry.App, err
+}
+
 // result sends a request and decodes the "result" of the answer.
 func result[T any](ctx context.Context, c *Client, act, method, path string, request any) (T, error) {
 	var answer struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"mime/multipart"
@@ -65,7 +66,11 @@ func (c *Client) EachConfig(ctx context.Context, each func(name string, config O
 
 // eachCollection decodes the collections of the telemetry one at a time.
 func eachCollection[T any](ctx context.Context, c *Client, act string, each func(T)) error {
-	body, err := c.open(ctx, act, http.MethodGet, "/telemetry?details_level=3", nil)
+	return eachCollectionAt(ctx, c, act, 3, each)
+}
+
+func eachCollectionAt[T any](ctx context.Context, c *Client, act string, level int, each func(T)) error {
+	body, err := c.open(ctx, act, http.MethodGet, fmt.Sprint("/telemetry?details_level=", level), nil)
 	if err != nil {
 		return err
 	}
@@ -232,6 +237,30 @@ func (c *Client) StreamShard(ctx context.Context, collection string, shard Shard
 	act := fmt.Sprintf("streaming shard %d of collection %s", shard, collection)
 	// Go asks for gzip by default, and the server would spend its processors on that.
 	return c.send(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), http.Header{"Accept-Encoding": {"identity"}}, nil)
+}
+
+// ReadSnapshot has this peer write a snapshot of a collection, passes its tar to a function, and deletes it again. Unlike
+// that of a shard, it has the files of the WAL.
+func (c *Client) ReadSnapshot(ctx context.Context, collection string, read func(io.Reader) error) (err error) {
+	snapshot, err := result[struct {
+		Name string `json:"name"`
+	}](ctx, c, "taking a snapshot of collection "+collection, http.MethodPost, collectionPath(collection, "snapshots")+"?wait=true", nil)
+	if err != nil {
+		return err
+	}
+	path := collectionPath(collection, "snapshots", url.PathEscape(snapshot.Name))
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+		defer cancel()
+		_, deleteErr := c.call(ctx, "deleting snapshot "+snapshot.Name, http.MethodDelete, path+"?wait=true", nil)
+		err = errors.Join(err, deleteErr)
+	}()
+	body, err := c.open(ctx, "reading snapshot "+snapshot.Name, http.MethodGet, path, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = body.Close() }()
+	return read(body)
 }
 
 // UploadShard replaces this peer's replica of a shard with a snapshot, and leaves the other replicas alone. The server

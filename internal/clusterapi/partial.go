@@ -36,9 +36,18 @@ func (c *Client) Manifest(ctx context.Context, collection string, shard ShardID)
 // StreamPartial is like StreamShard, but leaves out the files that are not newer than in the baseline, and asks for
 // zstd. The status is 304 if the baseline is the replica's manifest.
 func (c *Client) StreamPartial(ctx context.Context, collection string, shard ShardID, baseline Manifest) (io.ReadCloser, error) {
+	return c.streamPartial(ctx, collection, shard, baseline, "zstd")
+}
+
+// StreamPartialPlain is StreamPartial without compression, for a caller in the server's own network.
+func (c *Client) StreamPartialPlain(ctx context.Context, collection string, shard ShardID, baseline Manifest) (io.ReadCloser, error) {
+	return c.streamPartial(ctx, collection, shard, baseline, "identity")
+}
+
+func (c *Client) streamPartial(ctx context.Context, collection string, shard ShardID, baseline Manifest, encoding string) (io.ReadCloser, error) {
 	act := fmt.Sprintf("streaming the changes of shard %d of collection %s", shard, collection)
 	body, _ := json.Marshal(baseline) // it has only texts and numbers
-	header := http.Header{"Content-Type": {"application/json"}, "Accept-Encoding": {"zstd"}}
+	header := http.Header{"Content-Type": {"application/json"}, "Accept-Encoding": {encoding}}
 	return c.send(ctx, act, http.MethodPost, partialPath(collection, shard, "create"), header, bytes.NewReader(body))
 }
 

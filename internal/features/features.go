@@ -4,6 +4,7 @@ package features
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -32,12 +33,14 @@ var (
 	Indexing    = Feature{"indexing", "tend does not look for large collections without a graph", bothTested}
 	Backups     = Feature{"backups", "no backup is taken", bothTested}
 	Restores    = Feature{"restores", "shepherd restore refuses without --accept-differences", bothTested}
+	Incremental = Feature{"incremental", "incremental backups copy every shard whole", newestOnly}
+	Log         = Feature{"log", "backups copy segments instead of the WAL", newestOnly}
 	Standby     = Feature{"standby", "the follower copies nothing", newestOnly}
 	Audit       = Feature{"audit", "shepherd audit cannot search the logs through the server", bothTested}
 )
 
 // All is the list from which the check, its output and its documentation come.
-var All = []Feature{Moves, Comparisons, Indexing, Backups, Restores, Standby, Audit}
+var All = []Feature{Moves, Comparisons, Indexing, Backups, Restores, Standby, Audit, Incremental, Log}
 
 // Is reports whether two features are the same.
 func (f Feature) Is(other Feature) bool { return f.Name == other.Name }
@@ -63,4 +66,20 @@ func (f Feature) Require(ctx context.Context, peer *clusterapi.Client, versions 
 		return err
 	}
 	return report.For(versions...).Err(f)
+}
+
+// RequireProof is Require for a feature that has a fallback, and whose failure nobody would notice in time. It also
+// returns an error while the result is unknown.
+func (f Feature) RequireProof(ctx context.Context, peer *clusterapi.Client, version string) error {
+	if f.Tested(version) {
+		return nil
+	}
+	report, err := Load(ctx, peer)
+	if err != nil {
+		return err
+	}
+	if report.For(version).Of(f).Result == Unknown {
+		return fmt.Errorf("the feature %s is not tested with Qdrant %s: run shepherd check --features", f.Name, version)
+	}
+	return report.Err(f)
 }

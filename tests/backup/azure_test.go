@@ -10,6 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 )
@@ -21,7 +22,7 @@ func newAzureFolder(t *testing.T, azurite objectstore.Azurite, prefix string, cr
 	s, err := store.New(config)
 	require.NoError(t, err)
 	t.Cleanup(s.Close)
-	f := folder{identity: objectstore.NewIdentity(t), Catalog: catalog.Catalog{Store: s}}
+	f := folder{identity: objectstore.NewIdentity(t), Catalog: catalog.Catalog{Store: s}, dial: connect.Dial}
 	f.env = map[string]string{
 		"SHEPHERD_PROVIDER": config.Provider, "SHEPHERD_ACCOUNT": config.Account, "SHEPHERD_ENDPOINT": config.Endpoint,
 		"SHEPHERD_BUCKET": config.Bucket, "SHEPHERD_PREFIX": prefix, "SHEPHERD_STORE_CA": config.CA, "SHEPHERD_API_KEY": apiKey,
@@ -54,7 +55,9 @@ func TestAzure(t *testing.T) {
 		f.past(t, 40, 9)
 
 		assert.Contains(t, f.works(t, "backup", server.flag), "2 collections")
-		assert.Contains(t, f.works(t, "prune"), "deleted 1")
+		f.works(t, "backup", server.flag, "--incremental")
+		f.works(t, "backup", server.flag, "--incremental")
+		assert.Regexp(t, "deleted 3 .* objects that no backup uses", f.works(t, "prune", "--keep-within=0"))
 		assert.Contains(t, f.works(t, "backups"), f.list(t)[0].ID)
 		server.empty(t)
 		f.works(t, "restore", server.flag)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -93,7 +94,8 @@ type folder struct {
 	minio    *objectstore.MinIO
 	identity objectstore.Identity
 	catalog.Catalog
-	env map[string]string
+	env  map[string]string
+	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 func startStore(t testing.TB) *objectstore.MinIO {
@@ -106,7 +108,7 @@ func startStore(t testing.TB) *objectstore.MinIO {
 func newFolder(t testing.TB, m *objectstore.MinIO) folder {
 	t.Helper()
 	prefix := rand.Text()
-	f := folder{minio: m, identity: objectstore.NewIdentity(t), Catalog: m.Catalog(t, objectstore.Bucket, prefix)}
+	f := folder{minio: m, identity: objectstore.NewIdentity(t), Catalog: m.Catalog(t, objectstore.Bucket, prefix), dial: connect.Dial}
 	f.env = map[string]string{
 		"SHEPHERD_ENDPOINT": m.URL, "SHEPHERD_REGION": "us-east-1", "SHEPHERD_BUCKET": objectstore.Bucket, "SHEPHERD_PREFIX": prefix, "SHEPHERD_API_KEY": apiKey,
 		"SHEPHERD_RECIPIENTS": f.identity.Recipient, "SHEPHERD_IDENTITY_FILE": f.identity.File, "SHEPHERD_PART_SIZE": "5Mi", "SHEPHERD_STORE_PATIENCE": "1m",
@@ -123,7 +125,7 @@ func (f folder) run(ctx context.Context, args ...string) (code int, output strin
 	env := objectstore.Keys(strings.TrimSuffix(args[0], "s"))
 	maps.Copy(env, f.env)
 	var out, log bytes.Buffer
-	code = command.Run(ctx, "1.2.3", args, command.Process{Env: func(name string) string { return env[name] }, Out: &out, Err: &log, Dial: connect.Dial})
+	code = command.Run(ctx, "1.2.3", args, command.Process{Env: func(name string) string { return env[name] }, Out: &out, Err: &log, Dial: f.dial})
 	return code, out.String() + log.String()
 }
 

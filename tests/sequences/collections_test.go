@@ -93,7 +93,7 @@ func (w *world) backUp() bool {
 	if w.copied != nil && w.oneIn(3) {
 		r, has = w.standby, *w.copied
 	}
-	output, succeeded := w.shepherd(r, "backup", "--encrypt=false", "--prefix="+r.name)
+	output, succeeded := w.shepherd(r, "backup", "--encrypt=false", "--prefix="+r.name, fmt.Sprint("--incremental=", !w.oneIn(4)))
 	match := completeBackup.FindStringSubmatch(output)
 	if !succeeded || match == nil {
 		return false

@@ -1,5 +1,4 @@
-// Package catalog is the layout of backups in a store. Backups share no objects, and a later fact is a new object, so
-// that object lock works.
+// Package catalog is the layout of backups in a store. A later fact is a new object, so that object lock works.
 //
 //	v1/data/ID/NAME-RANDOM.tar.zst.age       the snapshot of a shard
 //	v1/data/ID/NAME-RANDOM.ids1.zst.age      a list of its ids
@@ -10,10 +9,17 @@
 //	v1/verified/ID/TIME.json                 Verification
 //	v1/fingerprints/ID.json                  Fingerprints, of the first verification
 //	v1/accepted/ID.json                      a person accepts that the data has shrunk
+//
+// Backups in v1/ share no objects. Incremental ones have the same keys below v2/, and these too:
+//
+//	v2/data/ID/NAME-RANDOM.seg.zst.age       the fixed files of a sealed segment; later backups use it too
+//	v2/data/ID/NAME-RANDOM.wal.zst.age       entries of a shard's WAL; likewise
+//	v2/uses/ID/RANDOM.json.zst               Uses
+//	v2/progress/ID/OLDEST.pin                the run may use the objects of the backups from OLDEST on
+//	v2/damaged/TIME/ID/OBJECT                a verification has failed at this object
 package catalog
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,29 +33,18 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
-const (
-	data         = "v1/data/"
-	progress     = "v1/progress/"
-	manifests    = "v1/manifests/"
-	verified     = "v1/verified/"
-	fingerprints = "v1/fingerprints/"
-	accepted     = "v1/accepted/"
-)
-
 // Bounds for what is read into memory: documents of a fixed shape, and those with about 1 KiB for each shard.
 const (
 	maxSmall = 16 << 10
 	maxLarge = 64 << 20
 )
 
-func file(folder string, id ID) string { return folder + string(id) + ".json" }
-
-func under(folder string, id ID) string { return folder + string(id) + "/" }
-
 // Catalog has the backups under one prefix.
 type Catalog struct {
 	Store *store.Store
 	Keys  Keys
+	// Incremental selects the format v2 for the methods that take an ID. Listings have both formats.
+	Incremental bool
 }
 
 // Write stores what produce writes as a new object of a backup. kind is the extension of the stream, such as ".tar".
@@ -58,25 +53,40 @@ func (c Catalog) Write(ctx context.Context, id ID, name, kind string, format arc
 }
 
 // WriteSized is Write for a stream of up to so many bytes.
-func (c Catalog) WriteSized(ctx context.Context, id ID, name, kind string, most int64, format archive.Format, produce func(io.Writer) error) (o Object, err error) {
-	o.Key = under(data, id) + name + "-" + random() + kind + format.Extension()
+func (c Catalog) WriteSized(ctx context.Context, id ID, name, kind string, most int64, format archive.Format, produce func(io.Writer) error) (Object, error) {
+	return c.upload(ctx, c.under(data, id)+name+"-"+random()+kind, most, format, produce)
+}
+
+func (c Catalog) upload(ctx context.Context, key string, most int64, format archive.Format, produce func(io.Writer) error) (o Object, err error) {
+	o.Key = key + format.Extension()
 	o.Stored, err = c.Store.UploadSized(ctx, o.Key, most, func(to io.Writer) (err error) {
 		o.Digest, err = format.Pack(to, produce)
 		return err
 	})
-	return o, err
+	return o, c.namePolicy(err)
 }
 
 // Read writes the stream of an object; see archive.Identities.Unpack.
 func (c Catalog) Read(ctx context.Context, to io.Writer, o Object, identities archive.Identities) error {
 	from := c.Store.Open(ctx, o.Key)
 	defer func() { _ = from.Close() }()
-	return identities.Unpack(to, from, o.Key, o.Digest)
+	err := identities.Unpack(to, from, o.Key, o.Digest)
+	if Lost(err) {
+		return objectError{error: err, key: o.Key}
+	}
+	return err
 }
 
-// Sizes returns the size of each object of a backup by its key.
+// Sizes returns the size of each object that a backup may use, by its key.
 func (c Catalog) Sizes(ctx context.Context, id ID) (map[string]int64, error) {
-	objects, err := c.Store.List(ctx, under(data, id))
+	if c.Incremental {
+		return c.sizesIn(ctx, c.folder(data))
+	}
+	return c.sizesIn(ctx, c.under(data, id))
+}
+
+func (c Catalog) sizesIn(ctx context.Context, folder string) (map[string]int64, error) {
+	objects, err := c.Store.List(ctx, folder)
 	sizes := map[string]int64{}
 	for _, object := range objects {
 		sizes[object.Key] = object.Size
@@ -105,12 +115,12 @@ func (c Catalog) CheckObjects(sizes map[string]int64, collections ...Collection)
 
 // NoteProgress records that the snapshot that Write stored under a name is good.
 func (c Catalog) NoteProgress(ctx context.Context, id ID, name string, s Snapshot) error {
-	return c.putSigned(ctx, under(progress, id)+name+".json", s)
+	return c.putSigned(ctx, c.under(progress, id)+name+".json", s)
 }
 
 // Progress returns the snapshots that an unfinished backup has, by their names.
 func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, error) {
-	notes, err := c.Store.List(ctx, under(progress, id))
+	notes, err := c.Store.List(ctx, c.under(progress, id))
 	if err != nil {
 		return nil, err
 	}
@@ -120,14 +130,14 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 	}
 	snapshots := map[string]Snapshot{}
 	for _, note := range notes {
-		text, err := c.Store.Get(ctx, note.Key, maxSmall)
+		text, err := c.Store.Get(ctx, note.Key, maxLarge)
 		if err != nil {
 			return nil, err
 		}
 		var s Snapshot
 		name := strings.TrimSuffix(path.Base(note.Key), ".json")
 		trusted := c.Keys.open(text, &s) == nil
-		ofThisShard := strings.HasPrefix(s.Object.Key, under(data, id)+name)
+		ofThisShard := strings.HasPrefix(s.Object.Key, c.under(data, id)+name)
 		if trusted && ofThisShard && s.missing(sizes) == "" {
 			snapshots[name] = s
 		}
@@ -152,7 +162,21 @@ func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.F
 	if object.Bytes > maxLarge {
 		return fmt.Errorf("the description of the collections has more than %d MiB, which a restore would refuse", maxLarge>>20)
 	}
-	return c.putSigned(ctx, file(manifests, id), Manifest{Summary: contents.Summary, Contents: object, Listed: total(sizes) + object.Stored})
+	m := Manifest{Summary: contents.Summary, Contents: object}
+	if c.Incremental {
+		m.Uses, err = c.writeUses(ctx, contents)
+	} else {
+		m.Listed = total(sizes) + object.Stored
+	}
+	if err != nil {
+		return err
+	}
+	return c.putSigned(ctx, c.file(manifests, id), m)
+}
+
+// LockedUntil returns when the object lock of a backup's own objects ends. It is zero if they have none.
+func (c Catalog) LockedUntil(ctx context.Context, id ID) (time.Time, error) {
+	return c.Store.LockedUntil(ctx, c.file(manifests, id))
 }
 
 // Contents reads the contents of a backup.
@@ -160,13 +184,8 @@ func (c Catalog) Contents(ctx context.Context, b Backup, identities archive.Iden
 	if b.Invalid != "" {
 		return contents, errors.New(b.Invalid)
 	}
-	b.Contents.Bytes = min(b.Contents.Bytes, maxLarge)
-	var text bytes.Buffer
-	if err := c.Read(ctx, &text, b.Contents, identities); err != nil {
+	if err := c.readJSON(ctx, b.Contents, identities, &contents); err != nil {
 		return contents, err
-	}
-	if err := json.Unmarshal(text.Bytes(), &contents); err != nil {
-		return contents, fmt.Errorf("reading %s: %w", b.Contents.Key, err)
 	}
 	if contents.Summary != b.Summary {
 		return contents, archive.Damaged("its manifest does not match its contents: somebody has changed it")
@@ -179,7 +198,7 @@ func (c Catalog) Fingerprints(ctx context.Context, b Backup) (f Fingerprints, er
 	if !b.Fingerprinted {
 		return nil, nil
 	}
-	text, err := c.Store.Get(ctx, file(fingerprints, b.ID), maxLarge)
+	text, err := c.Store.Get(ctx, c.WithIncremental(b.Incremental).file(fingerprints, b.ID), maxLarge)
 	if err != nil {
 		return nil, fmt.Errorf("reading the fingerprints: %w", err)
 	}
@@ -191,26 +210,31 @@ func (c Catalog) Fingerprints(ctx context.Context, b Backup) (f Fingerprints, er
 
 // NoteVerification records a verification, and the fingerprints if it is the first one that passed.
 func (c Catalog) NoteVerification(ctx context.Context, b Backup, v Verification, f Fingerprints) error {
+	c = c.WithIncremental(b.Incremental)
 	if v.Problem == "" && !b.Fingerprinted {
-		if err := c.put(ctx, file(fingerprints, b.ID), f); err != nil {
+		if err := c.put(ctx, c.file(fingerprints, b.ID), f); err != nil {
 			return err
 		}
 	}
 	v.Problem = v.Problem[:min(len(v.Problem), maxSmall/8)]
-	return c.put(ctx, under(verified, b.ID)+v.At.UTC().Format("20060102T150405.000Z")+".json", v)
+	return c.put(ctx, c.under(verified, b.ID)+v.At.UTC().Format(exactTimeLayout)+".json", v)
 }
 
 // AcceptShrink records that a backup rightly has much less data than those before it.
 func (c Catalog) AcceptShrink(ctx context.Context, id ID) error {
-	return c.put(ctx, file(accepted, id), map[string]time.Time{"at": time.Now().UTC()})
+	return c.put(ctx, c.file(accepted, id), map[string]time.Time{"at": time.Now().UTC()})
 }
 
-// Delete deletes a backup. The manifest goes first, so that no part of a backup passes for a whole one. The data goes
-// last, so that Runs finds the rest after an interruption.
+// Delete deletes a backup. The manifest goes first, so that no part of a backup passes for a whole one. What Runs finds
+// goes last, so that the rest is deleted after an interruption. The data of an incremental backup is left to Sweep.
 func (c Catalog) Delete(ctx context.Context, id ID) error {
-	for _, folder := range []string{manifests, progress, verified, fingerprints, accepted, data} {
-		if err := c.Store.Delete(ctx, folder+string(id)); err != nil {
-			return err
+	folders := []string{manifests, progress, verified, fingerprints, accepted, data}
+	if c.Incremental {
+		folders = []string{manifests, uses, verified, fingerprints, accepted, progress}
+	}
+	for _, folder := range folders {
+		if err := c.Store.Delete(ctx, c.folder(folder)+string(id)); err != nil {
+			return c.namePolicy(err)
 		}
 	}
 	return nil
@@ -229,5 +253,5 @@ func (c Catalog) put(ctx context.Context, key string, document any) error {
 	if err != nil {
 		return fmt.Errorf("encoding %s: %w", key, err)
 	}
-	return c.Store.Put(ctx, key, text)
+	return c.namePolicy(c.Store.Put(ctx, key, text))
 }

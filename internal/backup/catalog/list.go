@@ -4,25 +4,35 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
 // Backup is a backup that has a manifest.
 type Backup struct {
 	Manifest
+	// Incremental is true for the format v2.
+	Incremental bool `json:"incremental,omitempty"`
 	// Invalid says why the manifest cannot be trusted. Then only ID, Started and the Cluster that it names are set.
 	Invalid string `json:"invalid,omitempty"`
 	// Missing is true if the store has lost some of its objects.
 	Missing bool `json:"objectsMissing,omitempty"`
+	// Damaged is the key of a shared object at which the verification of any backup has failed.
+	Damaged string `json:"damagedObject,omitempty"`
 	// Verification is the latest one, or nil.
 	Verification *Verification `json:"verification,omitempty"`
 	// Fingerprinted is true if any verification has passed, Accepted if a person has accepted a shrink.
 	Fingerprinted bool `json:"fingerprinted"`
 	Accepted      bool `json:"shrinkAccepted,omitempty"`
+	// counted is how many of its bytes another backup of the listing has too, and counts.
+	counted int64
 }
 
 // Verified reports whether the latest verification passed.
@@ -39,6 +49,8 @@ func (b Backup) Problem() string {
 		return v.Problem
 	case b.Missing:
 		return "it is damaged: objects are missing"
+	case b.Damaged != "":
+		return "it is damaged: a verification has failed at its object " + b.Damaged
 	default:
 		return ""
 	}
@@ -63,11 +75,45 @@ func (l Backups) Newest(meets func(Backup) bool) (Backup, bool) {
 	return Backup{}, false
 }
 
+// Stored returns the size of the backups, in which a shared object counts once.
+func (l Backups) Stored() (bytes int64) {
+	for _, b := range l {
+		bytes += b.Stored - b.counted
+	}
+	return bytes
+}
+
 // List returns all backups, or an error if the store withholds anything about them.
 func (c Catalog) List(ctx context.Context) (Backups, error) { return c.ListOnly(ctx, "") }
 
 // ListOnly is List for one backup, so that an unreadable other one does not matter. An empty ID means all.
 func (c Catalog) ListOnly(ctx context.Context, only ID) (Backups, error) {
+	formats, err := c.formats(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var all Backups
+	for _, format := range formats {
+		list, err := (&lister{Catalog: format}).list(ctx, only)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	slices.SortFunc(all, func(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.ID, b.ID)) })
+	return all, nil
+}
+
+// lister is one listing of the backups of one format.
+type lister struct {
+	Catalog
+	// Only incremental backups need the fields below.
+	shared func() (Pool, error)
+	runs   func() (map[ID]Run, error)
+	seen   sync.Map // the keys of objects
+}
+
+func (c *lister) list(ctx context.Context, only ID) (Backups, error) {
 	index := map[string]map[ID]string{}
 	for _, folder := range []string{manifests, verified, fingerprints, accepted} {
 		var err error
@@ -82,11 +128,14 @@ func (c Catalog) ListOnly(ctx context.Context, only ID) (Backups, error) {
 		}
 		list = append(list, Backup{
 			Manifest:      Manifest{Summary: Summary{ID: id, Started: id.Time()}},
+			Incremental:   c.Incremental,
 			Fingerprinted: index[fingerprints][id] != "",
 			Accepted:      index[accepted][id] != "",
 		})
 	}
 	reading, ctx := errgroup.WithContext(ctx)
+	c.shared = sync.OnceValues(func() (Pool, error) { return c.pool(ctx) })
+	c.runs = sync.OnceValues(func() (map[ID]Run, error) { return c.begun(ctx) })
 	reading.SetLimit(16)
 	for i := range list {
 		reading.Go(func() error { return c.read(ctx, &list[i], index[verified][list[i].ID]) })
@@ -94,12 +143,12 @@ func (c Catalog) ListOnly(ctx context.Context, only ID) (Backups, error) {
 	if err := reading.Wait(); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(list, func(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.ID, b.ID)) })
 	return list, nil
 }
 
 // lastKeys returns the last key of each backup in a folder.
 func (c Catalog) lastKeys(ctx context.Context, folder string) (map[ID]string, error) {
+	folder = c.folder(folder)
 	objects, err := c.Store.List(ctx, folder)
 	keys := map[ID]string{}
 	for _, object := range objects {
@@ -112,27 +161,61 @@ func (c Catalog) lastKeys(ctx context.Context, folder string) (map[ID]string, er
 }
 
 // read completes a backup of which the listings have told. verification is the key of the latest one, or "".
-func (c Catalog) read(ctx context.Context, b *Backup, verification string) error {
-	text, err := c.Store.Get(ctx, file(manifests, b.ID), maxSmall)
+func (c *lister) read(ctx context.Context, b *Backup, verification string) error {
+	text, err := c.Store.Get(ctx, c.file(manifests, b.ID), maxSmall)
+	if c.Incremental && errors.Is(err, store.ErrDenied) {
+		return c.noteDenied(b)
+	}
 	if err != nil {
 		return err
 	}
 	b.Manifest, b.Invalid = c.Keys.openManifest(b.ID, text)
-	if b.Invalid == "" {
-		sizes, err := c.Sizes(ctx, b.ID)
+	if verification != "" {
+		text, err = c.Store.Get(ctx, verification, maxSmall)
 		if err != nil {
 			return err
 		}
-		b.Missing = b.lacksObjects(sizes)
+		b.Verification = parseVerification(verification, text)
 	}
-	if verification == "" {
+	if b.Invalid != "" {
 		return nil
 	}
-	text, err = c.Store.Get(ctx, verification, maxSmall)
+	if c.Incremental {
+		return c.checkShared(ctx, b)
+	}
+	sizes, err := c.Sizes(ctx, b.ID)
+	b.Missing = b.lacksObjects(sizes)
+	return err
+}
+
+// noteDenied lets a cluster whose policies cover only v1/ share a prefix with one that takes incremental backups.
+func (c *lister) noteDenied(b *Backup) error {
+	runs, err := c.runs()
+	b.Cluster = runs[b.ID].Cluster
+	b.Invalid = "its manifest cannot be read: " + c.namePolicy(store.ErrDenied).Error()
+	return err
+}
+
+func (c *lister) checkShared(ctx context.Context, b *Backup) error {
+	pool, err := c.shared()
 	if err != nil {
 		return err
 	}
-	b.Verification = parseVerification(verification, text)
+	u, err := c.readUses(ctx, b.Manifest)
+	if Lost(err) {
+		b.Missing = true
+		return nil
+	}
+	if err != nil {
+		return c.namePolicy(err)
+	}
+	objects := u.Objects()
+	for _, o := range objects {
+		if _, seen := c.seen.LoadOrStore(o.Key, true); seen {
+			b.counted += o.Stored
+		}
+	}
+	pool.judge(b, append(objects, b.Contents))
 	return nil
 }
 

@@ -114,7 +114,7 @@ func TestHowManyPointsARestoredShardMayHave(t *testing.T) {
 func TestNoManifestIsWrittenForMissingObjects(t *testing.T) {
 	t.Parallel()
 	bucket := storetest.New(t)
-	shard := Shard{Snapshot: Snapshot{Object: Object{Key: under(data, someID) + "shard", Stored: 5}}}
+	shard := Shard{Snapshot: Snapshot{Object: Object{Key: Catalog{}.under(data, someID) + "shard", Stored: 5}}}
 	bucket.Objects[shard.Object.Key] = []byte("half")
 	contents := Contents{Summary: Summary{ID: someID}, Collections: []Collection{{Name: "c", Shards: []Shard{shard}}}}
 	assert.ErrorIs(t, Catalog{Store: bucket.Store}.Commit(t.Context(), contents, archive.Format{}), archive.ErrDamaged)
@@ -138,8 +138,8 @@ func TestOnlyTheFirstPassedVerificationWritesFingerprints(t *testing.T) {
 func TestFoldersOfOthersAreNoRuns(t *testing.T) {
 	t.Parallel()
 	bucket := storetest.New(t)
-	bucket.Objects[data+"notes/a"] = []byte("x")
-	bucket.Objects[under(data, someID)+"shard"] = []byte("x")
+	bucket.Objects["v1/data/notes/a"] = []byte("x")
+	bucket.Objects[Catalog{}.under(data, someID)+"shard"] = []byte("x")
 	runs, err := Catalog{Store: bucket.Store}.Abandoned(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, map[ID]Run{someID: {}}, runs)
@@ -148,7 +148,7 @@ func TestFoldersOfOthersAreNoRuns(t *testing.T) {
 func TestNoRunIsAbandonedWithoutEveryListing(t *testing.T) {
 	t.Parallel()
 	bucket := storetest.New(t)
-	bucket.Objects[under(data, someID)+"shard"] = []byte("x")
+	bucket.Objects[Catalog{}.under(data, someID)+"shard"] = []byte("x")
 	for _, denied := range []string{data, progress, "list-type=2.*" + manifests, "versions"} {
 		bucket.Denied = denied
 		runs, err := Catalog{Store: bucket.Store}.Abandoned(t.Context())
@@ -162,7 +162,7 @@ func TestOnlyOneNoteNamesTheClusterOfARun(t *testing.T) {
 	bucket := storetest.New(t)
 	c := Catalog{Store: bucket.Store}
 	require.NoError(t, c.Begin(t.Context(), someID, "a"))
-	bucket.Objects[under(progress, someID)+"shard.json"] = []byte("{}")
+	bucket.Objects[Catalog{}.under(progress, someID)+"shard.json"] = []byte("{}")
 	runs, err := c.Runs(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, map[ID]Run{someID: {Cluster: "a"}}, runs)

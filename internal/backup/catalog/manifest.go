@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,7 +18,10 @@ import (
 // ID names a backup, such as 20261224T020000Z-k3f9. IDs sort by time.
 type ID string
 
-const timeLayout = "20060102T150405Z"
+const (
+	timeLayout      = "20060102T150405Z"
+	exactTimeLayout = "20060102T150405.000Z"
+)
 
 var idPattern = regexp.MustCompile(`^[0-9]{8}T[0-9]{6}Z-[a-z0-9]{4}$`)
 
@@ -50,8 +55,11 @@ type Summary struct {
 	Collections int    `json:"collections"`
 	Shards      int    `json:"shards"`
 	Points      int64  `json:"points"`
-	// Stored counts the bytes of the shards' objects.
+	// Stored counts the bytes of the shards' objects, and Reused those among them that earlier backups have written.
 	Stored int64 `json:"stored"`
+	Reused int64 `json:"reused,omitempty"`
+	// Older is set if it has shards as an earlier backup had them. It then holds in place of Started.
+	Older time.Time `json:"older,omitzero"`
 	// DeletesChecked is false if a release has taken the backup that did not look for deleted points. Suspect counts the
 	// shards that may hold some all the same.
 	DeletesChecked bool `json:"deletesChecked,omitempty"`
@@ -60,10 +68,20 @@ type Summary struct {
 	Standby Standby `json:"standby,omitzero"`
 }
 
-// Caveat returns a sentence if the backup is of a standby or may hold deleted points, or "".
+// Added returns the bytes of shards that the backup has written itself.
+func (s Summary) Added() int64 { return s.Stored - s.Reused }
+
+// Caveat returns a sentence if the backup is of a standby, has older shards or may hold deleted points, or "".
 func (s Summary) Caveat() string {
-	caveats := slices.DeleteFunc([]string{s.Standby.caveat(), s.deletesCaveat()}, func(c string) bool { return c == "" })
+	caveats := slices.DeleteFunc([]string{s.Standby.caveat(), s.olderCaveat(), s.deletesCaveat()}, func(c string) bool { return c == "" })
 	return strings.Join(caveats, "; ")
+}
+
+func (s Summary) olderCaveat() string {
+	if s.Older.IsZero() {
+		return ""
+	}
+	return "its recovery point is " + s.Older.Format(time.RFC3339) + ", because the log of some shards does not continue"
 }
 
 func (s Summary) deletesCaveat() string {
@@ -96,6 +114,12 @@ func (s *Summary) add(shard Shard) {
 	s.Points += shard.Points.After
 	for _, object := range shard.Objects() {
 		s.Stored += object.Stored
+		if Owner(object.Key) != s.ID {
+			s.Reused += object.Stored
+		}
+	}
+	if shard.Cursor != nil && shard.Started.Before(cmp.Or(s.Older, s.Started)) {
+		s.Older = shard.Started
 	}
 	if !shard.DeletesChecked {
 		s.DeletesChecked = false
@@ -112,6 +136,8 @@ type Manifest struct {
 	Contents Object `json:"contents"`
 	// Listed counts the bytes of all its data objects, also those of failed attempts, which could hide a loss from Stored.
 	Listed int64 `json:"listed,omitempty"`
+	// Uses takes the place of Listed in an incremental backup.
+	Uses Object `json:"uses,omitzero"`
 }
 
 // Object is a packed stream in the store.
@@ -119,6 +145,12 @@ type Object struct {
 	Key    string `json:"key"`
 	Stored int64  `json:"stored"`
 	archive.Digest
+}
+
+// Name returns the name under which the object was written.
+func (o Object) Name() string {
+	file := path.Base(o.Key)
+	return file[:max(0, strings.LastIndex(file, "-"))]
 }
 
 // Contents is all that a restore needs besides the shards.
@@ -162,6 +194,10 @@ type Shard struct {
 
 // Snapshot is the copy of one replica.
 type Snapshot struct {
+	// The tar is Shared, Log and Object, one after another. Only an incremental backup has the first two, and a Cursor.
+	Shared  []Object  `json:"shared,omitempty"`
+	Log     []Object  `json:"log,omitempty"`
+	Cursor  *Cursor   `json:"cursor,omitempty"`
 	Object  Object    `json:"object"`
 	Started time.Time `json:"started"`
 	Ended   time.Time `json:"ended"`
@@ -178,9 +214,23 @@ type Snapshot struct {
 	Standby Standby `json:"standby,omitzero"`
 }
 
+// Tar returns the parts of the tar, in order.
+func (s Snapshot) Tar() []Object { return slices.Concat(s.Shared, s.Log, []Object{s.Object}) }
+
+// Bytes returns the size of the tar.
+func (s Snapshot) Bytes() int64 { return Bytes(s.Tar()) }
+
+// Bytes returns the size of the streams of some objects.
+func Bytes(objects []Object) (bytes int64) {
+	for _, o := range objects {
+		bytes += o.Bytes
+	}
+	return bytes
+}
+
 // Objects returns all objects of the snapshot.
 func (s Snapshot) Objects() []Object {
-	objects := append([]Object{s.Object}, s.Live...)
+	objects := append(s.Tar(), s.Live...)
 	if s.Differing != nil {
 		objects = append(objects, *s.Differing)
 	}
@@ -206,6 +256,8 @@ type Counts struct {
 	// Idle is true if nothing was written in between, and Written if something was. Both are false if that is unknown.
 	Idle    bool `json:"idle,omitempty"`
 	Written bool `json:"written,omitempty"`
+	// Unapplied is true if the log may have entries that the replica had not applied yet. The counts then prove nothing.
+	Unapplied bool `json:"unapplied,omitempty"`
 }
 
 // Check returns an error if a restored shard cannot have so many points, after so many others were removed from it.
@@ -222,7 +274,7 @@ func (c Counts) Check(points, removed int64) error {
 	}
 	withinMargin := points+removed >= least-margin && points <= most+margin
 	plausibleEstimate := c.Estimated && points+removed >= least/2-margin
-	if withinMargin || plausibleEstimate {
+	if withinMargin || plausibleEstimate || c.Unapplied {
 		return nil
 	}
 	return fmt.Errorf("it has %d points, but the source had %d to %d", points, least, most)

@@ -49,10 +49,11 @@ func standbyOf(contents Contents) Standby {
 
 // RecoveryPoint returns the time before which the backup has every acknowledged write. It is zero if it is unknown.
 func (s Summary) RecoveryPoint() time.Time {
-	if s.Standby.Copy {
+	olderThanCopy := !s.Older.IsZero() && s.Older.Before(s.Standby.From)
+	if s.Standby.Copy && !olderThanCopy {
 		return s.Standby.From
 	}
-	return s.Started
+	return cmp.Or(s.Older, s.Started)
 }
 
 // LastWrite returns a time after which no write of the backup was sent. A backup with an invalid manifest has only a

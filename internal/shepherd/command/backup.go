@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
@@ -39,6 +40,10 @@ func (o *backupOptions) addFlags(f *flags) {
 	f.StringVar(&o.signingKeyFile, "signing-key-file", "", "file with the Ed25519 key that signs the manifest")
 	f.StringVar(&o.window, "window", "", "hours in UTC in which the copy of a shard may begin, such as 22:00-06:00")
 	f.duration(&o.take.ResumeWithin, "resume-within", 6*time.Hour, "maximum age of an unfinished backup to resume, up to 72h")
+	f.BoolVar(&o.take.Full, "full", false, "with --incremental: share nothing with earlier backups")
+	f.duration(&o.take.FullEvery, "full-every", 7*24*time.Hour, "with --incremental: age from which an object is stored again instead of shared")
+	f.duration(&o.take.KeepWithin, "keep-within", defaultKeepWithin, "with --incremental: how long backups are kept, to report an object lock that is too short")
+	f.duration(&o.take.FallbackEvery, "fallback-every", time.Hour, "with --incremental-log: minimum time between two copies of the segments of a shard whose log does not continue")
 	o.store.PartSize = store.DefaultPartSize
 	f.Var((*size)(&o.store.PartSize), "part-size", "minimum size of the parts of an upload; a shard that needs more than 10,000 gets larger ones")
 }
@@ -63,6 +68,9 @@ func (o *backupOptions) backUp(ctx context.Context, s *session, progress *backup
 	if err != nil {
 		return "", err
 	}
+	if o.take.WAL, err = o.sidecars(s); err != nil {
+		return "", err
+	}
 	o.take.TakeOver = o.takeOver
 	sum, err := copier.Take(ctx, o.take)
 	switch {
@@ -73,8 +81,28 @@ func (o *backupOptions) backUp(ctx context.Context, s *session, progress *backup
 	case err != nil:
 		return "", fmt.Errorf("backup %s has failed; run it again when the cause is gone: %w", sum.ID, err)
 	}
-	return fmt.Sprintf("backup %s is complete: %d collections, %d shards, %d points, %s in %s",
-		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second)) + withNotes(caveat(sum.Summary), sum.Notes), nil
+	result := fmt.Sprintf("backup %s is complete: %d collections, %d shards, %d points, %s in %s",
+		sum.ID, sum.Collections, sum.Shards, sum.Points, backup.Size(sum.Stored), sum.Ended.Sub(sum.Started).Round(time.Second))
+	if o.incremental {
+		result += "; it has added " + backup.Size(sum.Added())
+	}
+	return result + withNotes(caveat(sum.Summary), sum.Notes), nil
+}
+
+// sidecars returns the client that reads the WAL, or nil without the log.
+func (o *backupOptions) sidecars(s *session) (*wal.Client, error) {
+	if !o.incrementalLog {
+		return nil, nil
+	}
+	if !o.incremental || o.window != "" {
+		return nil, commandline.Usage("--incremental-log needs --incremental, and does not work with --window")
+	}
+	peers, err := o.connect(s)
+	if err != nil {
+		return nil, err
+	}
+	peers.HTTP.Timeout = 0 // --max-rate can make a log take long
+	return &wal.Client{HTTP: peers.HTTP}, nil
 }
 
 type backupsOptions struct {
@@ -102,7 +130,7 @@ func (l backupList) Text() string {
 		return "There is no backup.\n"
 	}
 	var text, problems strings.Builder
-	table := newTable(&text, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED\tCLUSTER")
+	table := newTable(&text, "BACKUP\tAGE\tQDRANT\tCOLLECTIONS\tPOINTS\tSIZE\tVERIFIED\tCLUSTER\tADDED")
 	for _, b := range l {
 		verified := "no"
 		switch {
@@ -121,7 +149,7 @@ func (l backupList) Text() string {
 		if b.Caveat() != "" {
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\n", b.ID, age(b.RecoveryPoint()), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", b.ID, age(b.RecoveryPoint()), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"), backup.Size(b.Added()))
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()

@@ -25,6 +25,8 @@ type storeFlags struct {
 	publicKeys     []string
 	signingKeyFile string
 	dualStack      bool
+	// incremental and incrementalLog are for all commands, because listings and checks depend on them too.
+	incremental, incrementalLog bool
 }
 
 func (o *storeFlags) addFlags(f *flags) {
@@ -41,6 +43,8 @@ func (o *storeFlags) addFlags(f *flags) {
 	f.StringVar(&o.store.KMSKey, "kms-key", "", "key with which the store encrypts new objects (SSE-KMS)")
 	f.StringVar(&o.store.Credentials.Directory, "credentials", "", "directory with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AZURE_STORAGE_KEY (default: the variables of these names, or else the cloud identity)")
 	f.StringSliceVar(&o.publicKeys, "public-keys", nil, "Ed25519 public keys; a manifest must be signed by one of them")
+	f.BoolVar(&o.incremental, "incremental", false, "new backups share sealed segments; existing ones of both kinds are always found")
+	f.BoolVar(&o.incrementalLog, "incremental-log", false, "with --incremental: new backups add the entries of the WAL, which the sidecars serve")
 	f.duration(&o.store.Patience, "store-patience", 4*time.Minute, "how long to retry a failing request to the store")
 }
 
@@ -57,6 +61,7 @@ func (o *storeFlags) catalog(s *session) (c catalog.Catalog, err error) {
 	if c.Keys, err = catalog.ParseKeys(private, o.publicKeys); err != nil {
 		return c, err
 	}
+	c.Incremental = o.incremental
 	config := o.store
 	config.Credentials.Env, config.Log, config.IPv4Only = s.Env, s.log, !o.dualStack
 	c.Store, err = store.New(config)

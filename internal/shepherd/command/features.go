@@ -20,7 +20,7 @@ import (
 func withFeatures(cmd *cobra.Command) *cobra.Command {
 	cmd.Long = cmd.Short + ".\n\n" +
 		"With --features, try what shepherd relies on and Qdrant does not document, on two scratch collections.\n" +
-		"The exit code is 1 unless all features work.\n\n" + featurecheck.Help()
+		"The exit code is 1 unless all features work; incremental and log are tried only if their flags are set.\n\n" + featurecheck.Help()
 	return cmd
 }
 
@@ -35,13 +35,14 @@ func (o *checkOptions) checkFeatures(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
+	used := o.usedFeatures()
 	var report features.Report
 	var lastErr error
 	err = check.Until(ctx, o.expect.Timeout, func() (bool, error) {
 		var found features.Report
-		found, lastErr = featurecheck.Run(ctx, peers)
+		found, lastErr = featurecheck.Run(ctx, peers, used)
 		report = found.Or(report)
-		return !report.Has(features.Unknown, features.All), nil
+		return !report.Has(features.Unknown, used), nil
 	})
 	if err != nil {
 		return err
@@ -49,16 +50,28 @@ func (o *checkOptions) checkFeatures(ctx context.Context, s *session) error {
 	if report.Version == "" {
 		return lastErr
 	}
-	if len(features.Untested(features.All, report.Version)) > 0 {
+	if len(features.Untested(used, report.Version)) > 0 {
 		lastErr = errors.Join(lastErr, report.Save(ctx, peers.First()))
 	}
-	if err := errors.Join(lastErr, s.printf("%s", featurecheck.Text(report))); err != nil {
+	if err := errors.Join(lastErr, s.printf("%s", featurecheck.Text(report, used))); err != nil {
 		return err
 	}
-	if report.Has(features.Failed, features.All) || report.Has(features.Unknown, features.All) {
+	if report.Has(features.Failed, used) || report.Has(features.Unknown, used) {
 		return commandline.ErrReported
 	}
 	return nil
+}
+
+// usedFeatures leaves out the kinds of backups that are off.
+func (o *storeFlags) usedFeatures() []features.Feature {
+	used := slices.Clone(features.All)
+	if !o.incremental {
+		used = slices.DeleteFunc(used, features.Incremental.Is)
+	}
+	if !o.incrementalLog {
+		used = slices.DeleteFunc(used, features.Log.Is)
+	}
+	return used
 }
 
 // requireFeature returns an error if a feature has failed its check with the version of the first peer.
@@ -71,7 +84,7 @@ func requireFeature(ctx context.Context, peers clusterclient.Peers, f features.F
 }
 
 func (a applications) featureKeeper() *featurecheck.Keeper {
-	used := slices.Clone(features.All)
+	used := a.usedFeatures()
 	if a.role == "" {
 		used = slices.DeleteFunc(used, features.Standby.Is)
 	}

@@ -48,7 +48,7 @@ func (o *pruneOptions) run(ctx context.Context, s *session, _ []string) error {
 
 // retention defines what a prune keeps. one is "backup" or "set".
 func (f *flags) retention(p *retention.Policy, one string) {
-	f.duration(&p.Within, "keep-within", 30*24*time.Hour, "keep all "+one+"s of this age or less")
+	f.duration(&p.Within, "keep-within", defaultKeepWithin, "keep all "+one+"s of this age or less")
 	f.IntVar(&p.Last, "keep-last", 0, "also keep this many of the newest "+one+"s")
 	f.IntVar(&p.Daily, "keep-daily", 0, "also keep the last "+one+" of each of this many days")
 	f.IntVar(&p.Weekly, "keep-weekly", 0, "also keep the last "+one+" of each of this many weeks")
@@ -62,6 +62,8 @@ func pruneVerb(dryRun bool) string {
 	}
 	return "deleted"
 }
+
+const defaultKeepWithin = 30 * 24 * time.Hour
 
 // defaultRPO is a day, and six hours for the next backup to end.
 const defaultRPO = 30 * time.Hour

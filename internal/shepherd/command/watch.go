@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
@@ -23,6 +25,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with start and the server")
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
+	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+wal.Port+"; it needs an API key")
 	o.addLease(f)
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
@@ -45,6 +48,9 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	if err != nil {
 		return err
 	}
+	if o.config.WALListen != "" && peers.Keys.Keyless() {
+		return commandline.Usage("--wal-listen (%s) needs an API key: set --api-key-file", variable("wal-listen"))
+	}
 	client, err := o.kube(s)
 	if err != nil {
 		return err
@@ -58,6 +64,7 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	if o.tlsPeers {
 		c.Certificates.Ports = append(c.Certificates.Ports, 6335)
 	}
+	c.WAL = wal.Handler(c.Storage, peers.Keys.Keys)
 	if o.auditDirectory != "" {
 		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
 	}

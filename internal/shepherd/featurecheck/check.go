@@ -81,9 +81,9 @@ func (o outcomes) finding(f features.Feature) features.Finding {
 	return features.Finding{Result: features.Works}
 }
 
-// Run checks the version that all peers run. The error says why the check could not run or clean up; the report has
-// what is known nevertheless.
-func Run(ctx context.Context, peers clusterclient.Peers) (features.Report, error) {
+// Run checks some features with the version that all peers run. The error says why the check could not run or clean
+// up; the report has what is known nevertheless.
+func Run(ctx context.Context, peers clusterclient.Peers, used []features.Feature) (features.Report, error) {
 	versions, err := versionsOf(ctx, peers)
 	if err != nil {
 		return features.Report{}, err
@@ -95,16 +95,16 @@ func Run(ctx context.Context, peers clusterclient.Peers) (features.Report, error
 	if err := removeLeftovers(ctx, peers.First()); err != nil {
 		return report, err
 	}
-	found, err := attempt(ctx, peers.First())
+	found, err := attempt(ctx, peers.First(), used)
 	if found.failed() {
-		second, secondErr := attempt(ctx, peers.First())
+		second, secondErr := attempt(ctx, peers.First(), used)
 		found = found.confirmedBy(second)
 		err = errors.Join(err, secondErr)
 	}
 	if found == nil {
 		return report, err
 	}
-	for _, f := range features.All {
+	for _, f := range used {
 		report.Findings[f.Name] = found.finding(f)
 	}
 	return report, err
@@ -126,8 +126,9 @@ func versionsOf(ctx context.Context, peers clusterclient.Peers) ([]string, error
 	return slices.Compact(versions), nil
 }
 
-// attempt runs all probes on new scratch collections. It has no outcomes if those were not healthy before and after.
-func attempt(ctx context.Context, peer *clusterapi.Client) (found outcomes, err error) {
+// attempt runs the probes of some features on new scratch collections. It has no outcomes if those were not healthy
+// before and after.
+func attempt(ctx context.Context, peer *clusterapi.Client, used []features.Feature) (found outcomes, err error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	s := newScratch(peer)
@@ -136,6 +137,10 @@ func attempt(ctx context.Context, peer *clusterapi.Client) (found outcomes, err 
 		return nil, err
 	}
 	for _, p := range probes {
+		if !slices.ContainsFunc(used, p.isNeededBy) {
+			found = append(found, nil)
+			continue
+		}
 		probing, stop := context.WithTimeout(ctx, probeTimeout)
 		found = append(found, p.try(s, probing))
 		stop()

@@ -128,7 +128,7 @@ func (k *Keeper) check(ctx context.Context, known features.Report, untested []fe
 	if err != nil {
 		return known, fmt.Errorf("checking the features: %w", err)
 	}
-	found, err := Run(ctx, peers)
+	found, err := Run(ctx, peers, k.used)
 	if found.Version == "" {
 		// Nothing was created, so the next attempt needs no pause.
 		return known, fmt.Errorf("checking the features: %w", err)

@@ -44,6 +44,8 @@ var probes = []probe{
 	{"partial snapshots and their manifests", (*scratch).tryPartialSnapshots, by(features.Standby)},
 	{"the update queue in the telemetry", (*scratch).tryQueue, by(features.Comparisons, features.Backups, features.Standby)},
 	{"uploading a snapshot to another collection", (*scratch).tryUpload, by(features.Restores)},
+	{"the fixed files of sealed segments", (*scratch).trySharedSegments, by(features.Incremental, features.Log)},
+	{"the format of the WAL", (*scratch).tryWAL, by(features.Log)},
 }
 
 var errNotListed = errors.New("it does not list the scratch collection with its one shard")
@@ -233,6 +235,11 @@ func (s *scratch) tryUpload(ctx context.Context) error {
 		return inconclusive{err}
 	}
 	defer func() { _ = snapshot.Close() }()
+	return s.restore(ctx, snapshot)
+}
+
+// restore returns an error unless a snapshot gives the target the points of the source.
+func (s *scratch) restore(ctx context.Context, snapshot io.Reader) error {
 	if err := s.peer.UploadShard(ctx, s.target, 0, snapshot); err != nil {
 		return err
 	}

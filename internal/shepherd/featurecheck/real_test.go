@@ -75,7 +75,7 @@ func (f *forwarder) peers(ctx context.Context) (clusterclient.Peers, error) {
 // checkAndCleanUp runs the check, and fails the test if it leaves a collection behind.
 func checkAndCleanUp(t *testing.T, peer *clusterapi.Client) (features.Report, error) {
 	t.Helper()
-	report, err := Run(t.Context(), clusterclient.Peers{Clients: []*clusterapi.Client{peer}})
+	report, err := Run(t.Context(), clusterclient.Peers{Clients: []*clusterapi.Client{peer}}, features.All)
 	left, listErr := peer.Collections(t.Context())
 	require.NoError(t, listErr)
 	assert.Empty(t, left)
@@ -111,7 +111,7 @@ func TestAllFeaturesWork(t *testing.T) {
 			servers := qdrantprocess.Start(t, c.peers, c.options).Servers
 			report, err := checkAndCleanUp(t, clusterapi.New(servers[0].URL(), ""))
 			require.NoError(t, err)
-			t.Log(Text(report))
+			t.Log(Text(report, features.All))
 			assert.Empty(t, namesWith(report, features.Failed))
 			assert.Empty(t, namesWith(report, features.Unknown))
 		})
@@ -128,13 +128,14 @@ func TestABrokenRouteFailsTheFeaturesThatNeedIt(t *testing.T) {
 		"telemetry":      {"GET /telemetry", nothing, "moves comparisons indexing backups restores standby", ""},
 		"read metadata":  {"GET /cluster/metadata/", `{"result":null}`, "backups standby", ""},
 		"write metadata": {"PUT /cluster/metadata/", nothing, "backups standby", ""},
-		"scroll":         {"/shards/0/points/scroll", nothing, "comparisons backups restores standby", ""},
+		"scroll":         {"/shards/0/points/scroll", nothing, "comparisons backups restores standby incremental log", ""},
 		"retrieve":       {"/shards/0/points$", `{"result":[]}`, "comparisons", ""},
 		"count":          {"/shards/0/points/count", nothing, "backups restores", ""},
 		"stream":         {"/shards/0/snapshot$", emptyTar, "backups", "restores"},
-		"upload":         {"/snapshots/upload", nothing, "restores", ""},
+		"upload":         {"/snapshots/upload", nothing, "restores incremental log", ""},
 		"manifest":       {"/partial/manifest", nothing, "standby", ""},
-		"create partial": {"/partial/create", emptyTar, "standby", ""},
+		"create partial": {"/partial/create", emptyTar, "standby incremental log", ""},
+		"the WAL":        {"GET .*/snapshots/", emptyTar, "log", ""},
 		"apply partial":  {"/partial/recover", nothing, "standby", ""},
 		"audit":          {"/audit/logs", `{"result":[]}`, "audit", ""},
 	} {
@@ -145,8 +146,8 @@ func TestABrokenRouteFailsTheFeaturesThatNeedIt(t *testing.T) {
 				f.fault.Store(&broken)
 				report, err := checkAndCleanUp(t, f.peer)
 				require.NoError(t, err)
-				assert.Equal(t, c.failed, namesWith(report, features.Failed), Text(report))
-				assert.Equal(t, c.unknown, namesWith(report, features.Unknown), Text(report))
+				assert.Equal(t, c.failed, namesWith(report, features.Failed), Text(report, features.All))
+				assert.Equal(t, c.unknown, namesWith(report, features.Unknown), Text(report, features.All))
 			}
 		})
 	}
@@ -157,7 +158,7 @@ func TestTendChecksAVersionUntilItKnowsAndThenNeverAgain(t *testing.T) {
 	t.Parallel()
 	f := forward(t)
 	start := func() *Keeper {
-		k := NewKeeper(features.All, nil)
+		k := NewKeeper([]features.Feature{features.Backups, features.Standby}, nil)
 		k.Peers, k.Whole = f.peers, f.peers
 		return k
 	}

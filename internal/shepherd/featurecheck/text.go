@@ -9,13 +9,13 @@ import (
 )
 
 // Text returns a report for people.
-func Text(report features.Report) string {
+func Text(report features.Report, used []features.Feature) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "Qdrant %s\n\n", report.Version)
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "FEATURE\tRESULT")
 	var reasons strings.Builder
-	for _, f := range features.All {
+	for _, f := range used {
 		finding := report.Of(f)
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", f.Name, finding.Result)
 		if finding.Reason != "" {

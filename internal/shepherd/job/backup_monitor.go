@@ -19,7 +19,7 @@ type BackupMonitor struct {
 	RPO, RTO, VerifyWithin time.Duration
 }
 
-type metrics struct{ objective, failed, progress, count, damaged, newest, verified, points, suspect, bytes, restore *prometheus.GaugeVec }
+type metrics struct{ objective, failed, progress, count, damaged, newest, verified, points, suspect, bytes, added, restore *prometheus.GaugeVec }
 
 func newMetrics(registerer prometheus.Registerer) metrics {
 	gauge := Gauges(registerer)
@@ -33,7 +33,8 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 		verified:  gauge("shepherd_backup_verified_timestamp_seconds", "Start of the newest verified backup, or on a standby the time of its copy; 0 if there is none."),
 		points:    gauge("shepherd_backup_points", "Points in the newest backup."),
 		suspect:   gauge("shepherd_backup_suspect_shards", "Shards of the newest backup that may hold deleted points."),
-		bytes:     gauge("shepherd_backup_stored_bytes", "Size of all complete backups."),
+		bytes:     gauge("shepherd_backup_stored_bytes", "Size of all complete backups, in which a shared object counts once."),
+		added:     gauge("shepherd_backup_added_bytes", "Bytes that the newest backup has added to the store."),
 		restore:   gauge("shepherd_backup_restore_seconds", "How long the verification of the newest verified backup took."),
 	}
 }
@@ -64,15 +65,14 @@ func (g metrics) show(list catalog.Backups) {
 	newest, _ := list.Newest(catalog.Backup.Whole)
 	verified, found := list.Newest(catalog.Backup.WholeAndVerified)
 	tried, anyTried := list.Newest(func(b catalog.Backup) bool { return b.Verification != nil })
-	var stored int64
 	var damaged float64
 	for _, b := range list {
-		stored += b.Stored
 		damaged += one(b.Problem() != "")
 	}
 	g.damaged.WithLabelValues().Set(damaged)
 	g.count.WithLabelValues().Set(float64(len(list)))
-	g.bytes.WithLabelValues().Set(float64(stored))
+	g.bytes.WithLabelValues().Set(float64(list.Stored()))
+	g.added.WithLabelValues().Set(float64(newest.Added()))
 	g.points.WithLabelValues().Set(float64(newest.Points))
 	g.suspect.WithLabelValues().Set(float64(newest.Suspect))
 	g.newest.WithLabelValues().Set(float64(max(0, newest.RecoveryPoint().Unix())))

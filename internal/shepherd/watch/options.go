@@ -87,6 +87,9 @@ type Options struct {
 	// Audit searches the audit log; it may be nil. Collectors are exported beside the sidecar's own metrics.
 	Audit      http.Handler
 	Collectors []prometheus.Collector
+	// WAL is served on WALListen unless that is empty, with TLS if there are Certificates.
+	WAL       http.Handler
+	WALListen string
 }
 
 // Defaults of Options.

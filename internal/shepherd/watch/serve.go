@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -19,10 +20,29 @@ import (
 // being killed.
 const shutdownTime = 2 * time.Second
 
-// servers are the two listeners.
+// servers are the listeners.
 type servers struct {
 	list   []*http.Server
 	failed chan error
+}
+
+// endpoint is what one listener serves. tls may be nil.
+type endpoint struct {
+	address string
+	handler http.Handler
+	tls     *tls.Config
+}
+
+// serving returns nil without a certificate. It reads the files for each connection, so that it follows a renewal.
+func (c Certificates) serving() *tls.Config {
+	if c.Chain == "" {
+		return nil
+	}
+	load := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(c.Chain, c.Key)
+		return &pair, err
+	}
+	return &tls.Config{GetCertificate: load, MinVersion: tls.VersionTLS12}
 }
 
 // handler answers probes and hooks.
@@ -75,7 +95,7 @@ func answer(response http.ResponseWriter, status int, why string) {
 	_, _ = io.WriteString(response, why+"\n")
 }
 
-// serve opens both listeners. The contexts of their requests end with ctx.
+// serve opens the listeners. The contexts of their requests end with ctx.
 func (w *watcher) serve(ctx context.Context) (*servers, error) {
 	scrapes := http.NewServeMux()
 	w.metrics.registry.MustRegister(w.options.Collectors...)
@@ -83,14 +103,18 @@ func (w *watcher) serve(ctx context.Context) (*servers, error) {
 		scrapes.Handle("POST "+protocol.AuditPath, w.options.Audit)
 	}
 	scrapes.Handle("GET /metrics", promhttp.HandlerFor(w.metrics.registry, promhttp.HandlerOpts{}))
-	s := &servers{failed: make(chan error, 2)}
-	for _, one := range []struct {
-		address string
-		handler http.Handler
-	}{{w.options.Listen, w.handler()}, {w.options.MetricsListen, scrapes}} {
+	endpoints := []endpoint{{address: w.options.Listen, handler: w.handler()}, {address: w.options.MetricsListen, handler: scrapes}}
+	if w.options.WALListen != "" {
+		endpoints = append(endpoints, endpoint{address: w.options.WALListen, handler: w.options.WAL, tls: w.options.Certificates.serving()})
+	}
+	s := &servers{failed: make(chan error, len(endpoints))}
+	for _, one := range endpoints {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", one.address)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("listening on %s: %w", one.address, err), s.shutdown(ctx))
+		}
+		if one.tls != nil {
+			listener = tls.NewListener(listener, one.tls)
 		}
 		server := &http.Server{
 			Handler:           one.handler,

@@ -1,0 +1,143 @@
+package featurecheck
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"testing/fstest"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/segments"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
+)
+
+// shelf keeps the sealed segments of the source, as the store of incremental backups does.
+type shelf struct {
+	manifest clusterapi.Manifest
+	files    map[string][]byte
+}
+
+func newShelf() shelf { return shelf{manifest: clusterapi.Manifest{}, files: map[string][]byte{}} }
+
+// splitAndJoin returns a full snapshot of the source, of which the server sends only what is not on the shelf.
+func (s *scratch) splitAndJoin(ctx context.Context, stored shelf, withoutWAL bool) (*bytes.Buffer, error) {
+	stream, err := s.peer.StreamPartialPlain(ctx, s.source, 0, segments.Baseline(stored.manifest))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = stream.Close() }()
+	expectsReuse := len(stored.manifest) > 0
+	var joined, rest bytes.Buffer
+	store := func(segment clusterapi.Segment, produce func(io.Writer) error) error {
+		var files bytes.Buffer
+		err := produce(io.MultiWriter(&files, &joined))
+		stored.manifest[segment.ID] = segment
+		stored.files[segment.ID] = files.Bytes()
+		return err
+	}
+	result, err := segments.Splitter{Stored: stored.manifest, Store: store, Rest: &rest, WithoutWAL: withoutWAL}.Split(stream)
+	if err == nil && expectsReuse && len(result.Reused) == 0 {
+		return nil, inconclusive{errors.New("the server has rebuilt the sealed segment")}
+	}
+	for _, segment := range result.Reused {
+		joined.Write(stored.files[segment.ID])
+	}
+	joined.Write(rest.Bytes())
+	return &joined, err
+}
+
+// trySharedSegments restores a snapshot whose sealed segments are from before a change.
+func (s *scratch) trySharedSegments(ctx context.Context) error {
+	if err := s.awaitIndex(ctx); err != nil {
+		return err
+	}
+	stored := newShelf()
+	if _, err := s.splitAndJoin(ctx, stored, false); err != nil {
+		return err
+	}
+	if len(stored.manifest) == 0 {
+		return inconclusive{errors.New("the scratch collection has no segment that looks sealed")}
+	}
+	if err := s.change(ctx); err != nil {
+		return err
+	}
+	if err := s.awaitIndex(ctx); err != nil {
+		return err
+	}
+	snapshot, err := s.splitAndJoin(ctx, stored, false)
+	if err != nil {
+		return err
+	}
+	return s.restore(ctx, snapshot)
+}
+
+// tryWAL restores a snapshot with the entries of a later change.
+func (s *scratch) tryWAL(ctx context.Context) error {
+	version, err := s.peer.Version(ctx)
+	if err != nil {
+		return err
+	}
+	if serverversion.Parse(version).Compare(serverversion.Parse("1.19.0")) < 0 {
+		return errors.New("before Qdrant 1.19, it has filters, which can match other points in a replay")
+	}
+	var log bytes.Buffer
+	position, err := s.archiveWAL(ctx, &log, nil)
+	if err != nil {
+		return err
+	}
+	snapshot, err := s.splitAndJoin(ctx, newShelf(), true)
+	if err != nil {
+		return err
+	}
+	if err := s.change(ctx); err != nil {
+		return err
+	}
+	if _, err := s.archiveWAL(ctx, &log, &position); err != nil {
+		return err
+	}
+	if err := wal.CheckReplay(bytes.NewReader(log.Bytes()), []string{""}); err != nil {
+		return err
+	}
+	return s.restore(ctx, io.MultiReader(&log, snapshot))
+}
+
+// archiveWAL takes the files from a snapshot of the collection, because only the backup's Job may reach the sidecars' port.
+func (s *scratch) archiveWAL(ctx context.Context, to io.Writer, after *wal.Position) (wal.Position, error) {
+	directory := fstest.MapFS{}
+	err := s.peer.ReadSnapshot(ctx, s.source, func(snapshot io.Reader) error { return extractWAL(directory, snapshot) })
+	if err != nil {
+		return wal.Position{}, err
+	}
+	tail, err := wal.Open(directory, after)
+	if err != nil {
+		return wal.Position{}, err
+	}
+	defer tail.Close()
+	return tail.End, tail.Archive(to)
+}
+
+func extractWAL(directory fstest.MapFS, snapshot io.Reader) error {
+	entries := tar.NewReader(snapshot)
+	for {
+		header, err := entries.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		_, name, _ := strings.Cut(header.Name, "0/wal/")
+		if name == "" {
+			continue
+		}
+		content, err := io.ReadAll(entries)
+		if err != nil {
+			return err
+		}
+		directory[name] = &fstest.MapFile{Data: content}
+	}
+}
