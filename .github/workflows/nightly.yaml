@@ -49,7 +49,7 @@ jobs:
         # The newest patch of the default version, and the next minor version.
         tag: [v1.19.2, v1.20.0]
     env:
-      SUITE: core,backups,standby
+      SUITE: core,backups,recovery,standby
       E2E_QDRANT_IMAGE: docker.io/qdrant/qdrant:${{ matrix.tag }}-unprivileged
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
     steps:

@@ -553,6 +553,12 @@ wal:
   # -- Log files to create in advance.
   # @min: 0
   segmentsAhead: 0
+  # -- Full log files that each shard of a new collection keeps. With `backup.incremental.log`, they must hold the writes
+  # between two backups.
+  # @type: integer|null
+  # @min: 1
+  # @default: 8 with `backup.incremental.log`, otherwise the server's 1
+  retainClosed: null
 
 ##@ Server
 
@@ -800,6 +806,17 @@ backup:
   # -- Annotations of the ServiceAccounts of the backup Job and of tend, for a cloud identity.
   # @type: annotations
   serviceAccountAnnotations: {}
+  # -- Backups that store only what has changed (docs/operations/incremental.md).
+  incremental:
+    # -- Share sealed segments between backups. The store's policies must cover `v2/`, and an object lock must last
+    # `retention.within` plus `fullEvery`.
+    enabled: false
+    # -- Age from which a segment is stored again. It bounds how many backups one damaged object can break.
+    # @type: duration
+    fullEvery: 7d
+    # -- Store only the new entries of each shard's WAL between daily copies of its segments, for a `schedule` of every 5
+    # to 15 minutes. It needs an API key, opens port 6340 of the sidecars to the backup Job, and restarts the servers.
+    log: false
   # -- The object store.
   store:
     # -- Kind of store: S3 or a compatible one, Azure Blob Storage, or Google Cloud Storage with `cloudIdentity`
@@ -858,7 +875,7 @@ backup:
   publicKeys: []
   # -- Compress the backups with zstd.
   compress: true
-  # -- Number of shards that are copied at the same time. Each takes the memory of five parts.
+  # -- Number of shards that are copied at the same time. Each takes the memory of five parts, or ten with `incremental`.
   # @min: 1
   # @max: 64
   parallel: 2

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/workload"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -27,15 +28,8 @@ import (
 func TestBackups(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
-	if !c.NodesAreContainers() {
-		t.Skip("SKIP: pods reach a store on this machine only where nodes are its containers; unset E2E_KUBECONFIG")
-	}
-	requireDeclared(t, needs.MinIO)
-	minio := objectstore.Start(t, objectstore.Gateway(t, "kind"))
-	minio.AddUsers(t)
-	require.NoError(t, c.Masquerade(t.Context(), strings.TrimPrefix(minio.URL, "http://")))
+	minio, store := startBackupStore(t, c)
 	identity, verifier, drill := objectstore.NewIdentity(t), objectstore.NewIdentity(t), prepare(t, c)
-	store := fmt.Sprintf("backup: {enabled: true, suspend: true, store: {bucket: %s, endpoint: %q}}", objectstore.Bucket, minio.URL)
 	taking := fmt.Sprintf("backup: {encryption: {recipients: [%s, %s]}, verify: {enabled: true, namespace: %s, size: 1Gi}}", identity.Recipient, verifier.Recipient, drill.namespace)
 	d := installShepherd(t, c, store, taking)
 	d.createStoreSecret(t, "backup", "")
@@ -118,6 +112,19 @@ func TestBackups(t *testing.T) {
 			}
 		})
 	}
+}
+
+// startBackupStore returns a store that pods can reach, and the values that name it.
+func startBackupStore(t *testing.T, c *cluster.Cluster) (*objectstore.MinIO, string) {
+	t.Helper()
+	if !c.NodesAreContainers() {
+		t.Skip("SKIP: pods reach a store on this machine only where nodes are its containers; unset E2E_KUBECONFIG")
+	}
+	requireDeclared(t, needs.MinIO)
+	minio := objectstore.Start(t, objectstore.Gateway(t, "kind"))
+	minio.AddUsers(t)
+	require.NoError(t, c.Masquerade(t.Context(), strings.TrimPrefix(minio.URL, "http://")))
+	return minio, fmt.Sprintf("backup: {enabled: true, suspend: true, store: {bucket: %s, endpoint: %q}}", objectstore.Bucket, minio.URL)
 }
 
 func (d *deployment) showcase(t *testing.T) showcase.Server {

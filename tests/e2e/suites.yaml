@@ -134,6 +134,11 @@ suites:
       - "q-qdrant-restore: update configmaps"
       - "q-qdrant-restore: update coordination.k8s.io/leases"
       - "q-qdrant-restore: get persistentvolumeclaims"
+  - name: recovery
+    subject: incremental backups and logs through a rollout and moves, and a restore to the time before an accident
+    tests: [TestRecoveryToATime]
+    needs: [minio]
+    uses: []
   - name: standby
     subject: two regions through a planned switch, a cut link, a failover and a failback
     tests: [TestStandby]

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +27,7 @@ func TestTheMemoryOfABackupFollowsItsParts(t *testing.T) {
 		"":                          {"16Mi", "512Mi", false},
 		"backup: {partSize: 128Mi}": {"128Mi", "1720Mi", false},
 		large:                       {"158Mi", "2095Mi", false},
+		large + "backup: {incremental: {enabled: true}}":         {"158Mi", "4070Mi", false},
 		large + "backup: {resources: {limits: {memory: 512Mi}}}": {"16Mi", "512Mi", true},
 		large + "backup: {resources: {limits: {memory: null}}}":  {"158Mi", "0", false},
 	} {
@@ -43,6 +45,33 @@ func TestOneSecretForAllBackupJobs(t *testing.T) {
 	files, err := chart.Files(t, "backup: {sharedSecret: the-one, verify: {enabled: true}}", chart.Below(withBackups))
 	require.NoError(t, err)
 	assert.Equal(t, 5, strings.Count(chart.Join(files), `"the-one"`), "four Jobs and tend")
+}
+
+func TestOnlyTheBackupJobReachesTheWAL(t *testing.T) {
+	t.Parallel()
+	const others = "auth: {existingSecret: keys}\nmesh: {provider: istio}\n"
+	off := chart.Render(t, others, chart.Below(withBackups))
+	shared := chart.Render(t, others+"backup: {incremental: {enabled: true}}", chart.Below(withBackups))
+	assert.Equal(t, off.StatefulSet(t, chart.Fullname), shared.StatefulSet(t, chart.Fullname), "no server restarts")
+	assert.Empty(t, allowedTo(t, shared.NetworkPolicy(t, chart.Fullname), "6340"))
+	assert.Contains(t, shared.Notes, "inherit a damaged object")
+
+	o := chart.Render(t, others+"backup: {incremental: {enabled: true, log: true}}", chart.Below(withBackups))
+	var opened []string
+	for _, object := range o.All {
+		if strings.Contains(object.Text, "port: 6340") {
+			opened = append(opened, object.ID())
+		}
+	}
+	assert.ElementsMatch(t, []string{"NetworkPolicy/q-qdrant", "NetworkPolicy/q-qdrant-backup"}, opened)
+	allowed := allowedTo(t, o.NetworkPolicy(t, chart.Fullname), "6340")
+	require.Len(t, allowed, 1)
+	assert.Contains(t, fmt.Sprint(allowed), "qdrant-backup")
+	pod := o.StatefulSet(t, chart.Fullname).Spec.Template
+	assert.Contains(t, pod.Annotations["traffic.sidecar.istio.io/excludeInboundPorts"], "6340")
+	assert.Contains(t, pod.Annotations["traffic.sidecar.istio.io/excludeOutboundPorts"], "6340")
+	assert.Contains(t, o.ConfigMap(t, chart.Fullname).Data["production.yaml"], "wal_retain_closed: 8")
+	assert.Contains(t, o.Notes, "thousands of backups")
 }
 
 // storeClients returns the pods that call the store, by the name of their owner and of their network policy.

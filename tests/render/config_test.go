@@ -63,6 +63,7 @@ var settings = []setting{
 	{"storage.update_concurrency", `performance: {updateConcurrency: 2}`, number("2")},
 	{"storage.wal.wal_capacity_mb", `wal: {capacityMb: 16}`, number("16")},
 	{"storage.wal.wal_segments_ahead", `wal: {segmentsAhead: 2}`, number("2")},
+	{"storage.wal.wal_retain_closed", `wal: {retainClosed: 3}`, number("3")},
 	{"storage.performance.max_search_threads", `performance: {maxSearchThreads: 8}`, number("8")},
 	{"storage.performance.optimizer_cpu_budget", `performance: {optimizerCpuBudget: -1}`, number("-1")},
 	{"storage.performance.update_rate_limit", `performance: {updateRateLimit: 9}`, number("9")},

@@ -281,6 +281,7 @@ var changed = map[string]string{
 	"volumeSnapshots.readyWithin":                    `volumeSnapshots: {readyWithin: 1h}`,
 	"ingress.grpc.hosts":                             `ingress: {grpc: {hosts: [{host: other.example.org}]}}`,
 	"ingress.grpc.tls":                               `ingress: {grpc: {tls: [{secretName: other}]}}`,
+	"backup.incremental.log":                         `backup: {window: null, incremental: {log: true}}`,
 	"backup.window":                                  `backup: {window: null}`,
 	"backup.partSize":                                `backup: {partSize: 64Mi}`,
 	"backup.publicKeys":                              `backup: {publicKeys: [MCowBQYDK2VwAyEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=]}`,

@@ -95,6 +95,8 @@ var mistakes = map[string]refusal{
 		live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`), chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"tls.mode: ", "scale the StatefulSet to 0 first"}},
 	"backups without what they need": {values: `backup: {enabled: true, verify: {enabled: true}}`,
 		want: []string{"backup.enabled: ", "backup.store.bucket: ", "backup.encryption.recipients: ", "backup.verify.namespace: "}},
+	"a log without what it needs": {values: `backup: {enabled: true, window: "22:00-06:00", incremental: {log: true}}`,
+		want: []string{"backup.incremental.enabled: ", "backup.incremental.log: ", "backup.window: "}},
 	"backups that S3 would refuse": {values: `{backup: {enabled: true, partSize: 4Mi, store: {endpoint: "http://s3:70000"}}}`,
 		want: []string{"backup.partSize: ", "backup.store.endpoint: "}},
 	"a proxy that requests more than its limit": {values: `proxy: {resources: {requests: {memory: 1Ti}}}`, want: []string{"proxy.resources.requests.memory: "}},

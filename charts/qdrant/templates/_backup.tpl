@@ -16,6 +16,11 @@ shorter name without losing its claims.
 {{- gt (len $name) 44 | ternary (printf "%s-%s" (trunc 37 $name) (sha256sum $name | trunc 6)) $name -}}
 {{- end }}
 
+{{/* Not empty if the sidecars serve the WAL to the backup Job. */}}
+{{- define "qdrant.backup.log" -}}
+{{- if and .Values.backup.enabled .Values.backup.incremental.log }}true{{ end -}}
+{{- end }}
+
 {{/* The enabled Jobs as a list. Each has its command, name, namespace, the labels of its pods, and its values. */}}
 {{- define "qdrant.backup.jobs" -}}
 {{- $jobs := list -}}
@@ -61,6 +66,8 @@ Usage: {{ include "qdrant.backup.variables" (dict "BUCKET" "b") }}
   "PATH_STYLE" $store.pathStyle
   "VIRTUAL_HOSTED_STYLE" ($store.virtualHostedStyle | ternary true "")
   "DUAL_STACK" ($store.dualStack | ternary "" false)
+  "INCREMENTAL" (.Values.backup.incremental.enabled | ternary true "")
+  "INCREMENTAL_LOG" (include "qdrant.backup.log" .)
   "TAKE_OVER" (join "," .Values.backup.takeOver)
   "STORE_CA" $store.ca
   "KMS_KEY" $store.kmsKeyId
@@ -89,6 +96,8 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
     "ENCRYPT" $b.encryption.enabled
     "RECIPIENTS" ($b.encryption.enabled | ternary (join "," $b.encryption.recipients) "")
     "SIGNING_KEY_FILE" (empty $b.publicKeys | ternary "" "/qdrant/backup/signing-key")
+    "FULL_EVERY" ($b.incremental.enabled | ternary (include "qdrant.seconds" $b.incremental.fullEvery) "")
+    "KEEP_WITHIN" ($b.incremental.enabled | ternary (include "qdrant.seconds" $b.retention.within) "")
     "COMPRESS" $b.compress
     "PARALLEL" (int $b.parallel)
     "PART_SIZE" ($fits | ternary (printf "%sMi" (include "qdrant.backup.partMiB" .root)) $b.partSize)
@@ -116,9 +125,10 @@ Usage: {{ include "qdrant.backup.env" (dict "root" $ "command" "tend") }}
 {{- divf (include "qdrant.amount" .Values.backup.partSize | float64 | maxf $fitting) 1048576 | ceil | minf 5120 | int -}}
 {{- end }}
 
-{{/* The memory that the backup Job needs in MiB: five parts for each shard, and the process itself. */}}
+{{/* The memory that the backup Job needs in MiB: five parts for each upload, and the process itself. */}}
 {{- define "qdrant.backup.memoryMiB" -}}
-{{- include "qdrant.backup.partMiB" . | int | mul 5 (int .Values.backup.parallel) | add 96 -}}
+{{- $uploads := .Values.backup.incremental.enabled | ternary 2 1 | mul (int .Values.backup.parallel) -}}
+{{- include "qdrant.backup.partMiB" . | int | mul 5 $uploads | add 96 -}}
 {{- end }}
 
 {{/* backup.resources, with an amount for `auto`. A quarter more than the need is for Go's garbage collector. */}}

@@ -132,6 +132,7 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "storage.update_concurrency" $v.performance.updateConcurrency)
   (list "storage.wal.wal_capacity_mb" $v.wal.capacityMb)
   (list "storage.wal.wal_segments_ahead" $v.wal.segmentsAhead)
+  (list "storage.wal.wal_retain_closed" ($v.wal.retainClosed | default (include "qdrant.backup.log" . | empty | ternary nil 8)))
   (list "storage.performance.max_search_threads" $v.performance.maxSearchThreads)
   (list "storage.performance.optimizer_cpu_budget" $v.performance.optimizerCpuBudget)
   (list "storage.performance.update_rate_limit" $v.performance.updateRateLimit)

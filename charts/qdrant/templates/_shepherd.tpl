@@ -158,6 +158,9 @@ StatefulSet is refused.
     {{- if .Values.audit.enabled }}
     {{- include "qdrant.audit.env" . | nindent 4 }}
     {{- end }}
+    {{- if include "qdrant.backup.log" . }}
+    - {name: SHEPHERD_WAL_LISTEN, value: ":6340"}
+    {{- end }}
     {{- if include "qdrant.fences" . }}
     - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
     {{- end }}
@@ -170,6 +173,9 @@ StatefulSet is refused.
   ports:
     - {name: watch, containerPort: 6337, protocol: TCP}
     - {name: shepherd, containerPort: 6338, protocol: TCP}
+    {{- if include "qdrant.backup.log" . }}
+    - {name: wal, containerPort: 6340, protocol: TCP}
+    {{- end }}
   startupProbe:
     httpGet: {path: /healthz, port: watch}
     periodSeconds: 1

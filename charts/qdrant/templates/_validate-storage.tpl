@@ -76,5 +76,17 @@
 {{- $wrong = append $wrong "backup.verify.namespace: with an identity in its namespace, the release could read all old backups; set it to another namespace" -}}
 {{- end -}}
 {{- end -}}
+
+{{- if include "qdrant.backup.log" . -}}
+{{- if not $v.backup.incremental.enabled -}}
+{{- $wrong = append $wrong "backup.incremental.enabled: the log continues incremental backups; set it to true, or backup.incremental.log=false" -}}
+{{- end -}}
+{{- if not (include "qdrant.auth.secretName" .) -}}
+{{- $wrong = append $wrong "backup.incremental.log: the sidecars serve the WAL only to holders of the API key; set auth.existingSecret or auth.generate" -}}
+{{- end -}}
+{{- if $v.backup.window -}}
+{{- $wrong = append $wrong "backup.window: with backup.incremental.log, backups run all day; set it to null" -}}
+{{- end -}}
+{{- end -}}
 {{- toJson $wrong -}}
 {{- end }}

@@ -20,6 +20,9 @@ spec:
     {{- end }}
     {{- if has .command (list "backup" "restore") }}
     {{- include "qdrant.shepherd.serverEgress" $ | nindent 4 }}
+        {{- if and (eq .command "backup") (include "qdrant.backup.log" $) }}
+        - {port: 6340, protocol: TCP}
+        {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}

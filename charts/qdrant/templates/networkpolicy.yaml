@@ -54,6 +54,17 @@ spec:
         - {port: 6338, protocol: TCP}
         {{- end }}
     {{- end }}
+    {{- range include "qdrant.backup.jobs" $ | fromJsonArray }}
+    {{- if and (eq .command "backup") (include "qdrant.backup.log" $) }}
+    # The WAL.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- toYaml .labels | nindent 14 }}
+      ports:
+        - {port: 6340, protocol: TCP}
+    {{- end }}
+    {{- end }}
     {{- if eq (include "qdrant.slo.via" $) "servers" }}
     {{- include "qdrant.slo.ingress" $ | nindent 4 }}
     {{- end }}

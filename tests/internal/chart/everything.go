@@ -44,6 +44,7 @@ backup:
   enabled: true
   window: 22:00-06:00
   maxRate: 50Mi
+  incremental: {enabled: true}
   store: {bucket: backups, endpoint: "https://s3.example.org:9000", region: eu-1, kmsKeyId: alias/backups}
   encryption: {recipients: [age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p]}
   verify: {enabled: true, namespace: kube-public}
