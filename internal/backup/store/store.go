@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -65,6 +66,8 @@ type Store struct {
 	config Config
 	api    api
 	clock  *clock
+	// buffers are for the parts of all uploads, because an incremental backup has one upload after another.
+	buffers sync.Pool
 }
 
 // New returns a store without calling it.

@@ -65,7 +65,6 @@ func (s *Store) partSize(most int64) int64 {
 // UploadSized is Upload with parts that are large enough for so many bytes.
 func (s *Store) UploadSized(ctx context.Context, key string, most int64, produce func(io.Writer) error) (int64, error) {
 	u := &upload{store: s, key: key, partSize: int(s.partSize(most))}
-	u.buffers.New = func() any { return new(make([]byte, 0, u.partSize)) }
 	u.sending, u.ctx = errgroup.WithContext(ctx)
 	u.sending.SetLimit(inFlight)
 	err := produce(u)
@@ -94,7 +93,6 @@ type upload struct {
 	sending *errgroup.Group
 
 	partSize int
-	buffers  sync.Pool
 	buffer   []byte
 	sent     int
 	size     int64
@@ -121,14 +119,20 @@ func (u *upload) Write(p []byte) (written int, err error) {
 	return written, err
 }
 
-// reserve grows the first buffer with the object, so that a small one does not take the memory of a part. append alone would
-// copy more often, and end above the size of a part.
+// smallObject is the size up to which an object does not take the memory of a part.
+const smallObject = 1 << 20
+
+// reserve gives the buffer the size of a part once it outgrows a small object.
 func (u *upload) reserve(size int) {
-	if size <= cap(u.buffer) {
+	small := u.sent == 0 && size <= smallObject
+	if small || size <= cap(u.buffer) {
 		return
 	}
-	larger := make([]byte, 0, min(2*size, u.partSize))
-	u.buffer = append(larger, u.buffer...)
+	buffer, _ := u.store.buffers.Get().(*[]byte)
+	if buffer == nil || cap(*buffer) < u.partSize {
+		buffer = new(make([]byte, 0, u.partSize))
+	}
+	u.buffer = slices.Insert(*buffer, 0, u.buffer...)
 }
 
 // send begins to send the buffer as the next part.
@@ -156,7 +160,7 @@ func (u *upload) send() error {
 				return err
 			}
 			if attempts == 1 { // the transport may still read the body of a failed attempt
-				u.buffers.Put(new(content[:0]))
+				s.buffers.Put(new(content[:0]))
 			}
 			u.mu.Lock()
 			defer u.mu.Unlock()
@@ -164,7 +168,7 @@ func (u *upload) send() error {
 			return nil
 		})
 	})
-	u.buffer = *u.buffers.Get().(*[]byte)
+	u.buffer = nil
 	return u.ctx.Err()
 }
 
