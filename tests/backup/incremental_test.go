@@ -104,7 +104,7 @@ func TestSharedSegments(t *testing.T) {
 		var points []string
 		for id := from; id < below; id++ {
 			points = append(points, fmt.Sprintf(`{"id": %d, "payload": {"text": "point %[1]d of %[2]d"}, "vector": {"dense": [1, 2, %[1]d, %[2]d],
-				"half": [1, %[1]d], "multi": [[1, %[1]d], [%[2]d, 1]], "words": {"indices": [%[1]d], "values": [1]}}}`, id, below))
+				"half": [1, %[1]d], "multi": [[0.5, %[1]d], [%[2]d, 1]], "words": {"indices": [%[1]d], "values": [1]}}}`, id, below))
 		}
 		return `{"points": [` + strings.Join(points, ",") + `]}`
 	}

@@ -64,20 +64,26 @@ func TestAStoredSetOfVolumeSnapshots(t *testing.T) {
 // TestAStoredBackup compares a restore with what was read from the source of the backup.
 func TestAStoredBackup(t *testing.T) {
 	t.Parallel()
+	for version, collections := range map[string]int{"v1": 8, "v2": 2} {
+		t.Run(version, func(t *testing.T) { testStoredBackup(t, version, collections) })
+	}
+}
+
+func testStoredBackup(t *testing.T, version string, collections int) {
+	t.Parallel()
 	url, store := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0].URL(), objectstore.Start(t, "127.0.0.1")
-	store.MC(t, "cp", "--recursive", formats+"/backup-v1/objects/v1", "store/"+objectstore.Bucket+"/")
+	store.MC(t, "cp", "--recursive", formats+"/backup-"+version+"/objects/"+version, "store/"+objectstore.Bucket+"/")
 	var said strings.Builder
 	args := []string{"restore", "--endpoint=" + store.URL, "--bucket=" + objectstore.Bucket, "--url=" + url, "--replication-factor=1"}
 	process := command.Process{Env: func(name string) string { return objectstore.Keys(objectstore.Root)[name] }, Out: io.Discard, Err: &said, Dial: connect.Dial}
 	require.Zero(t, command.Run(t.Context(), "test", args, process), &said)
 
-	type point struct{ ID, Payload, Vector any }
 	var want struct {
 		Aliases     map[string]string
 		Collections map[string]struct{ Points []point }
 	}
-	require.NoError(t, json.Unmarshal(read(t, formats, "backup-v1/expected.json"), &want))
-	require.Len(t, want.Collections, 8)
+	require.NoError(t, json.Unmarshal(read(t, formats, "backup-"+version+"/expected.json"), &want))
+	require.Len(t, want.Collections, collections)
 	server := clusterapi.New(url, "")
 	aliases, err := server.Aliases(t.Context())
 	require.NoError(t, err)
@@ -87,18 +93,26 @@ func TestAStoredBackup(t *testing.T) {
 		require.NoError(t, err)
 		var all []point
 		for _, replica := range view.Replicas {
-			for request := (clusterapi.ScrollRequest{Limit: 100, WithPayload: true, WithVector: true}); ; {
-				page, err := server.ScrollReplica(t.Context(), name, replica.Shard, request)
-				require.NoError(t, err)
-				var points []point
-				text, err := json.Marshal(page.Points)
-				require.NoError(t, errors.Join(err, json.Unmarshal(text, &points)))
-				all = append(all, points...)
-				if request.Offset = page.Next; page.Next == nil {
-					break
-				}
-			}
+			all = append(all, pointsOf(t, server, name, replica.Shard)...)
 		}
 		assert.ElementsMatch(t, collection.Points, all, name)
+	}
+}
+
+type point struct{ ID, Payload, Vector any }
+
+func pointsOf(t *testing.T, server *clusterapi.Client, name string, shard clusterapi.ShardID) (all []point) {
+	t.Helper()
+	for request := (clusterapi.ScrollRequest{Limit: 100, WithPayload: true, WithVector: true}); ; {
+		page, err := server.ScrollReplica(t.Context(), name, shard, request)
+		require.NoError(t, err)
+		var points []point
+		text, err := json.Marshal(page.Points)
+		require.NoError(t, errors.Join(err, json.Unmarshal(text, &points)))
+		all = append(all, points...)
+		request.Offset = page.Next
+		if page.Next == nil {
+			return all
+		}
 	}
 }

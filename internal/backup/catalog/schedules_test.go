@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,8 +19,10 @@ type process struct {
 	// requests receives a channel for each request, on which the test names the handler.
 	requests chan chan http.Handler
 	waiting  chan http.Handler
-	ended    chan error
-	killed   bool
+	// next is the method and path of the request that waits.
+	next   string
+	ended  chan error
+	killed bool
 }
 
 func newProcess(t *testing.T) *process {
@@ -27,6 +30,7 @@ func newProcess(t *testing.T) *process {
 	p := &process{requests: make(chan chan http.Handler), ended: make(chan error)}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		turn := make(chan http.Handler)
+		p.next = r.Method + " " + r.URL.Path
 		p.requests <- turn
 		(<-turn).ServeHTTP(w, r)
 	}))
@@ -74,6 +78,35 @@ func interleave(random *rand.Rand, bucket http.Handler, running []*process) (err
 		}
 	}
 	return errs
+}
+
+// advanceTo answers all requests before the one that contains a text, or until the process ends.
+func (p *process) advanceTo(t *testing.T, bucket http.Handler, text string) {
+	t.Helper()
+	for {
+		ended, err := p.advance(bucket, 1)
+		require.NoError(t, err)
+		if ended || strings.Contains(p.next, text) {
+			return
+		}
+	}
+}
+
+func TestAPinThatComesTooLateForASweep(t *testing.T) {
+	t.Parallel()
+	h, backup, prune := newHistory(t), newProcess(t), newProcess(t)
+	go func() { backup.ended <- takeSharing(t.Context(), backup.Catalog, idOfDay(4)) }()
+	go func() {
+		_, err := prune.Sweep(t.Context())
+		prune.ended <- err
+	}()
+	backup.advanceTo(t, h.Bucket, pinSuffix)
+	h.expire(0, 1, 2, 3)
+	prune.advanceTo(t, h.Bucket, "DELETE")
+	backup.advanceTo(t, h.Bucket, "the end")
+	prune.advanceTo(t, h.Bucket, "the end")
+	require.Len(t, h.list(), 1)
+	require.Empty(t, h.withProblems())
 }
 
 // The prunes even delete the base of the running backups, which a retention would do only after a newer one.
