@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +18,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -27,6 +30,7 @@ import (
 // the points are deleted; Then a restore to the time before has the ledger of then, in every replica and with its graph.
 func TestRecoveryToATime(t *testing.T) {
 	c := requireCluster(t)
+	requireImages(t, c, images.Shepherd)
 	minio, store := startBackupStore(t, c)
 	identity, d, target := objectstore.NewIdentity(t), prepare(t, c), prepare(t, c)
 	d.shepherd, target.shepherd = true, true
@@ -43,6 +47,7 @@ func TestRecoveryToATime(t *testing.T) {
 	backups := minio.Catalog(t, objectstore.Bucket, prefix).WithIncremental(true)
 	step(t, "the port of the WAL", func() { d.requireWALIsClosed(t) })
 
+	d.createSealed(t)
 	x := d.beginLedger(t, 2)
 	backUp := func(flags string) string {
 		x.requireWrites(t, "before a backup")
@@ -51,6 +56,7 @@ func TestRecoveryToATime(t *testing.T) {
 	step(t, "a full backup, two incremental ones and a log", func() {
 		assert.Contains(t, backUp("--full"), "whole")
 		backUp("--incremental-log=false")
+		assert.Positive(t, identity.Newest(t, backups).Summary.Reused)
 		assert.NotContains(t, backUp(""), "has no log")
 		assert.NotContains(t, backUp(""), "copying")
 	})
@@ -62,12 +68,11 @@ func TestRecoveryToATime(t *testing.T) {
 		backUp("")
 	})
 	step(t, "logs through moves", func() {
-		require.NoError(t, d.scale(t.Context(), 4))
-		d.WaitReady(t, 4)
-		backUp("")
-		d.awaitBalanced(t, 4)
-		x.awaitWhole(t, 4)
-		backUp("")
+		d.moveFollowedReplica(t, identity.Newest(t, backups).Collections[0])
+		during := backUp("")
+		d.awaitBalanced(t, 3)
+		x.awaitWhole(t, 3)
+		assert.Contains(t, during+backUp(""), "/0 instead of its log")
 		assert.NotContains(t, backUp(""), "copying")
 	})
 	good, accident := identity.Newest(t, backups), time.Now()
@@ -91,14 +96,16 @@ func TestRecoveryToATime(t *testing.T) {
 
 	target.Install(t, release.Chart, target.values(t, store, "replicas: 2"))
 	target.WaitReady(t, 2)
-	restore := "kubectl shepherd restore --prefix " + prefix
+	restore := "kubectl shepherd restore --replication-factor 2 --prefix " + prefix
 	step(t, "a restore to the time before, into two peers", func() {
 		assert.Contains(t, target.shell(t, "", restore+" --at "+accident.Format(time.RFC3339Nano)), "from backup "+string(good.Summary.ID))
 		x.JudgeRestored(t.Context(), target.peers(t), good.Summary.Started, good.Summary.Ended).RequireNoLostWrites(t)
 		target.awaitGraphs(t, name)
+		target.awaitGraphs(t, "words")
 	})
 	step(t, "the control: a log is missing", func() {
 		require.NoError(t, target.peers(t)[0].Client.DeleteCollection(t.Context(), name))
+		restore += " --collections " + name
 		for i, shard := range good.Collections[0].Shards {
 			last := len(shard.Log) - 1
 			require.NoError(t, backups.Store.Delete(t.Context(), shard.Log[last].Key))
@@ -113,6 +120,31 @@ func TestRecoveryToATime(t *testing.T) {
 	})
 }
 
+// createSealed creates the collection "words", whose segment stays. A ledger replaces all of its own between two backups.
+func (d *deployment) createSealed(t *testing.T) {
+	t.Helper()
+	createCollection(t, d.connect(t, d.keys["api-key"]), ledger.Collection("words", 1, 3, 1))
+	d.awaitActive(t, "words", 3)
+	var points []clusterapi.Object
+	for id := range 100 {
+		points = append(points, clusterapi.Object{"id": id, "vector": [16]int{1, id}})
+	}
+	require.NoError(t, d.peers(t)[0].Client.Upsert(t.Context(), "words", points...))
+	d.awaitGraphs(t, "words")
+}
+
+// moveFollowedReplica begins to move the replica of the first shard whose WAL a backup has read.
+func (d *deployment) moveFollowedReplica(t *testing.T, c catalog.Collection) {
+	t.Helper()
+	for pod, to := range d.peerIDs(t) {
+		if !slices.Contains(d.shardsOf(t, c.Name, pod), 0) {
+			require.NoError(t, d.peers(t)[0].Client.MoveShard(t.Context(), c.Name, 0, c.Shards[0].Cursor.Peer, to, "stream_records"))
+			return
+		}
+	}
+	t.Fatal("every peer has the shard")
+}
+
 func deleteHalf(t *testing.T, peer *clusterapi.Client, collection string) {
 	t.Helper()
 	page, err := peer.Scroll(t.Context(), collection, clusterapi.ScrollRequest{Limit: 10_000})
@@ -125,7 +157,7 @@ func deleteHalf(t *testing.T, peer *clusterapi.Client, collection string) {
 	require.NoError(t, peer.DeleteMatching(t.Context(), collection, nil, filter))
 }
 
-// awaitGraphs waits until the vectors of a ledger are indexed, on peers that each have all of its shards.
+// awaitGraphs waits until each peer reports a graph of a collection, and nothing left to index.
 func (d *deployment) awaitGraphs(t *testing.T, collection string) {
 	t.Helper()
 	require.NoError(t, k8s.Poll(t.Context(), timeouts.CollectionGreen, "the graphs of "+collection, func(ctx context.Context) error {
