@@ -45,7 +45,7 @@ func (o PruneOptions) decide(in inventory, now time.Time, skew time.Duration) (d
 		doomed = append(doomed, catalog.ID(b.ID))
 	}
 	p.Kept = len(in.backups) - len(expired)
-	p.Notes, doubt = o.explain(in, doubts)
+	p.Notes, doubt = o.explain(in, doomed, doubts)
 	return doomed, p, doubt
 }
 
@@ -100,9 +100,10 @@ func (o PruneOptions) latestCluster(backups []retention.Backup) string {
 }
 
 // explain returns the notes of a prune, and the doubts for which it fails.
-func (o PruneOptions) explain(in inventory, doubts map[string]error) (notes []string, doubt error) {
+func (o PruneOptions) explain(in inventory, doomed []catalog.ID, doubts map[string]error) (notes []string, doubt error) {
 	for _, b := range in.backups {
-		if o.covers(b.Cluster) && b.Problem != "" {
+		stays := o.covers(b.Cluster) && !slices.Contains(doomed, catalog.ID(b.ID))
+		if stays && b.Problem != "" {
 			notes = append(notes, fmt.Sprintf("backup %s has a problem (%s)", b.ID, b.Problem))
 		}
 	}

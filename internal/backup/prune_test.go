@@ -119,3 +119,17 @@ func TestAPruneStopsWhenTheStoreRefuses(t *testing.T) {
 		assert.Empty(t, pruned.Deleted, denied)
 	}
 }
+
+func TestAPruneNamesOnlyTheProblemsOfBackupsThatStay(t *testing.T) {
+	t.Parallel()
+	backups := []retention.Backup{
+		{ID: "expired", At: time.Unix(0, 0), Problem: "lost"},
+		{ID: "kept", At: time.Unix(90, 0), Problem: "lost"},
+		{ID: "newest", At: time.Unix(95, 0)},
+	}
+	options := PruneOptions{Policy: retention.Policy{Within: time.Minute, StaleAfter: time.Hour}}
+	doomed, pruned, err := options.decide(inventory{backups: backups}, time.Unix(100, 0), 0)
+	require.NoError(t, err)
+	assert.Equal(t, []catalog.ID{"expired"}, doomed)
+	assert.Equal(t, []string{"backup kept has a problem (lost)"}, pruned.Notes)
+}

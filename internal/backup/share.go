@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
-	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/segments"
@@ -84,21 +82,4 @@ func (t *taker) storeSegments(
 		snapshot.Shared = append(snapshot.Shared, t.base.segments[segments.Name(s, from.salt)])
 	}
 	return result, err
-}
-
-// checkLock reports an object lock that is too short. A lock counts from the upload, and not from the last use.
-func (t *taker) checkLock(ctx context.Context) {
-	if !t.Catalog.Incremental {
-		return
-	}
-	until, err := t.Catalog.LockedUntil(ctx, t.summary.ID)
-	if err != nil {
-		t.Log.Warn("the length of the object lock is not checked: " + err.Error())
-		return
-	}
-	if t.lockTooShort(until, time.Now()) {
-		needed := math.Ceil((t.KeepWithin + t.FullEvery).Hours() / 24)
-		t.notes = append(t.notes, fmt.Sprintf("the object lock of %.0f days is too short for shared objects: set it to %.0f days, "+
-			"which is backup.retention.within plus backup.incremental.fullEvery", time.Until(until).Hours()/24, needed))
-	}
 }

@@ -117,11 +117,3 @@ func (b base) offerOf(manifest clusterapi.Manifest, salt string) offer {
 	}
 	return o
 }
-
-// lockSlack allows for the difference between the clocks.
-const lockSlack = time.Hour
-
-// lockTooShort reports whether a lock can end while a backup that uses the object is to be kept.
-func (s Sharing) lockTooShort(lockedUntil, now time.Time) bool {
-	return !lockedUntil.IsZero() && lockedUntil.Sub(now)+lockSlack < s.KeepWithin+s.FullEvery
-}

@@ -306,7 +306,9 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 	if err := t.Catalog.Commit(context.WithoutCancel(ctx), contents, t.Format); err != nil {
 		return err
 	}
-	t.checkLock(ctx)
+	if err := t.checkLock(ctx, sources); err != nil {
+		t.Log.Warn("the length of the object lock is not checked: " + err.Error())
+	}
 	if len(t.failed) > 0 {
 		return fmt.Errorf("backup %s %w, with %d collections; repair the others, or leave them out with --exclude (backup.exclude): %s",
 			t.summary.ID, ErrPartial, t.summary.Collections, failures(t.failed))
@@ -314,18 +316,26 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 	return nil
 }
 
-// noteCaveats reports the shards that may hold deleted points, and those that an earlier run has copied.
+// noteCaveats reports the shards that may hold deleted points or lack their log, and those that an earlier run has copied.
 func (t *taker) noteCaveats(sources []source) {
 	var resumed []time.Time
+	withoutLog := 0
 	for _, s := range sources {
 		for _, shard := range s.Shards {
 			if shard.Started.Before(t.began) && !shard.Started.Before(t.summary.Started) {
 				resumed = append(resumed, shard.Started)
 			}
+			if shard.Cursor != nil && shard.Cursor.Position == nil {
+				withoutLog++
+			}
 			if shard.Suspect != "" {
 				t.Log.Warn(fmt.Sprintf("shard %s/%d may hold deleted points: %s", s.Name, shard.ID, shard.Suspect))
 			}
 		}
+	}
+	if withoutLog > 0 {
+		t.notes = append(t.notes, fmt.Sprintf("the WAL of %d shards was not read, so later runs cannot continue "+
+			"them: the run that has copied their segments logs the cause", withoutLog))
 	}
 	if len(resumed) > 0 {
 		age := time.Since(slices.MinFunc(resumed, time.Time.Compare)).Round(time.Second)

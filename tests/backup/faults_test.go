@@ -232,6 +232,7 @@ func TestDamage(t *testing.T) {
 		"a_forged_manifest": {"no trusted key has signed it", func(t *testing.T, f folder) {
 			f.env["SHEPHERD_PUBLIC_KEYS"] = base64.StdEncoding.EncodeToString(publicDER)
 			f.works(t, "restore", source.flag, "--as=copy", "--dry-run")
+			assert.Contains(t, f.works(t, "backup", source.flag, "--signing-key-file=", "--prefix=unsigned"), "gets no signature")
 			alter(t, f)
 		}},
 		"one_altered_payload_value": {"another fingerprint", func(t *testing.T, f folder) {

@@ -256,3 +256,22 @@ func TestAnIncrementalBackupDuringAnIndexBuildHasNoDeletedPoint(t *testing.T) {
 		assert.Equal(t, busytest.Live, s.count(t, "busy"))
 	}
 }
+
+// TestALockThatIsRaisedLater: Given segments that were stored with a short lock; When the bucket gets a sufficient one;
+// Then each backup that shares them says so.
+func TestALockThatIsRaisedLater(t *testing.T) {
+	slowtest.Skip(t)
+	t.Parallel()
+	minio, s := startStore(t), startServers(t, 1, qdrantprocess.Options{})
+	f := newIncremental(t, minio)
+	f.env["SHEPHERD_BUCKET"] = "raised"
+	minio.MC(t, "mb", "--with-lock", "store/raised")
+	minio.MC(t, "retention", "set", "--default", "compliance", "1d", "store/raised")
+	s.createSealed(t, 1, 1)
+	assert.Contains(t, f.works(t, "backup", s.flag), "set it to 37 days")
+
+	minio.MC(t, "retention", "set", "--default", "compliance", "37d", "store/raised")
+	assert.Contains(t, f.works(t, "backup", s.flag), "stored with a shorter object lock")
+	assert.NotContains(t, f.works(t, "backup", s.flag, "--full"), "object lock")
+	assert.NotContains(t, f.works(t, "backup", s.flag), "object lock")
+}

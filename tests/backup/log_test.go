@@ -182,7 +182,7 @@ func TestALogThatDoesNotContinue(t *testing.T) {
 			}
 			return f.dial(ctx, network, address)
 		}
-		assert.Contains(t, away.works(t, "backup", s.flag), "has no log")
+		assert.Regexp(t, "(?s)the WAL of 1 shards was not read.*has no log.*check the sidecar", away.works(t, "backup", s.flag))
 		first := f.newestShard(t)
 		assert.Contains(t, away.works(t, "backup", s.flag, "--fallback-every=1h"), "its recovery point is")
 		assert.Equal(t, first.Started, f.list(t)[1].RecoveryPoint())

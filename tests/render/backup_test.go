@@ -2,6 +2,7 @@ package render
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -71,7 +72,21 @@ func TestOnlyTheBackupJobReachesTheWAL(t *testing.T) {
 	assert.Contains(t, pod.Annotations["traffic.sidecar.istio.io/excludeInboundPorts"], "6340")
 	assert.Contains(t, pod.Annotations["traffic.sidecar.istio.io/excludeOutboundPorts"], "6340")
 	assert.Contains(t, o.ConfigMap(t, chart.Fullname).Data["production.yaml"], "wal_retain_closed: 8")
-	assert.Contains(t, o.Notes, "thousands of backups")
+}
+
+func TestTheNotesWarnOfAScheduleThatDoesNotFitTheLog(t *testing.T) {
+	t.Parallel()
+	warning := regexp.MustCompile("rebuild segments|only at each run|thousands of backups")
+	for values, want := range map[string][]string{
+		`{incremental: {enabled: true}}`:                                                              nil,
+		`{incremental: {enabled: true}, schedule: "0,30 * * * *"}`:                                    {"rebuild segments"},
+		`{incremental: {enabled: true, log: true}}`:                                                   {"only at each run"},
+		`{incremental: {enabled: true, log: true}, schedule: "*/5 * * * *"}`:                          {"thousands of backups"},
+		`{incremental: {enabled: true, log: true}, schedule: "*/5 * * * *", retention: {within: 2d}}`: nil,
+	} {
+		o := chart.Render(t, "auth: {existingSecret: keys}\nbackup: "+values, chart.Below(withBackups))
+		assert.Equal(t, want, warning.FindAllString(o.Notes, -1), values)
+	}
 }
 
 // storeClients returns the pods that call the store, by the name of their owner and of their network policy.

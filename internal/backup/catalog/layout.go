@@ -65,7 +65,7 @@ func (c Catalog) formats(ctx context.Context) ([]Catalog, error) {
 // namePolicy adds the likely remedy to a refusal below v2/.
 func (c Catalog) namePolicy(err error) error {
 	if c.Incremental && errors.Is(err, store.ErrDenied) {
-		return fmt.Errorf("%w: for incremental backups, the policy must cover v2/, as those in docs/operations/backup-policies do", err)
+		return fmt.Errorf("%w: for incremental backups, a policy that names folders must cover v2/, as those in docs/operations/backup-policies do", err)
 	}
 	return err
 }

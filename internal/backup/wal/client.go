@@ -32,7 +32,7 @@ func (c Client) Fetch(ctx context.Context, server string, r Request) (Span, io.R
 	}
 	response, err := c.HTTP.Do(request)
 	if err != nil {
-		return Span{}, nil, fmt.Errorf("%s: %w", act, err)
+		return Span{}, nil, fmt.Errorf("%s: %w (check the sidecar of that pod, and the network policies for this port)", act, err)
 	}
 	var span Span
 	if response.StatusCode == http.StatusOK && json.Unmarshal([]byte(response.Header.Get(spanHeader)), &span) == nil {

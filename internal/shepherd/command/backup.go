@@ -71,6 +71,9 @@ func (o *backupOptions) backUp(ctx context.Context, s *session, progress *backup
 	if o.take.WAL, err = o.sidecars(s); err != nil {
 		return "", err
 	}
+	if len(o.publicKeys) > 0 && o.signingKeyFile == "" {
+		copier.Log.Warn("the backup gets no signature, so a restore with these --public-keys refuses it: set --signing-key-file")
+	}
 	o.take.TakeOver = o.takeOver
 	sum, err := copier.Take(ctx, o.take)
 	switch {
