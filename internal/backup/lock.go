@@ -40,16 +40,15 @@ func (t *taker) checkLock(ctx context.Context, sources []source) error {
 
 // oldestOwner returns the first other backup that has written an object of a run, or the run if it shares nothing.
 func oldestOwner(run catalog.ID, sources []source) catalog.ID {
-	var others []catalog.ID
+	var owners []catalog.ID
 	for _, s := range sources {
 		for _, shard := range s.Shards {
 			for _, o := range shard.Objects() {
-				if owner := catalog.Owner(o.Key); owner != run {
-					others = append(others, owner)
-				}
+				owners = append(owners, catalog.Owner(o.Key))
 			}
 		}
 	}
+	others := slices.DeleteFunc(owners, func(owner catalog.ID) bool { return owner == run })
 	if len(others) == 0 {
 		return run
 	}
