@@ -170,15 +170,16 @@ func (a *apiServer) Holder(context.Context) (string, error) {
 	return a.holder, a.refuses()
 }
 
-func (a *apiServer) Take(ctx context.Context, who string, lasting time.Duration) (bool, string, error) {
-	holder, err := a.Holder(ctx)
+// Take reads and writes the holder in one step, as the resource version of a Lease ensures.
+func (a *apiServer) Take(_ context.Context, who string, lasting time.Duration) (bool, string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if err != nil || a.noPermit {
+	if a.refuses() != nil || a.noPermit {
 		return false, "", errAway
 	}
-	if holder != "" && holder != who {
-		return false, holder, nil
+	held := a.holder != "" && !time.Now().After(a.until)
+	if held && a.holder != who {
+		return false, a.holder, nil
 	}
 	a.holder, a.until = who, time.Now().Add(lasting)
 	return true, who, nil
