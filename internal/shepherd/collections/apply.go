@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
@@ -123,6 +125,26 @@ func pending(ctx context.Context, peer *clusterapi.Client, name string, want dec
 	return plan(want, live)
 }
 
+// readBackPatience is how long a change may take to show. A peer reports the configuration of whichever replica answers
+// first, and the peer of that replica may have yet to apply the update.
+const readBackPatience = 10 * time.Second
+
+// readBack returns the changes that are still pending at a deadline.
+func readBack(ctx context.Context, peer *clusterapi.Client, name string, want declaration.Collection, deadline time.Time) ([]change, error) {
+	for {
+		left, err := pending(ctx, peer, name, want)
+		if err != nil {
+			return nil, err
+		}
+		if len(left) == 0 || time.Now().After(deadline) {
+			return left, nil
+		}
+		if err := wait.Sleep(ctx, 200*time.Millisecond); err != nil {
+			return nil, err
+		}
+	}
+}
+
 // update makes the changes of one collection, and reads them back. A new collection has nothing to rebuild or to optimize.
 func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name string, isNew bool) error {
 	want := a.File.Collections.Valid[name]
@@ -135,6 +157,7 @@ func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name st
 		return nil
 	}
 	describe := func(c change) string { return "collection " + name + ": " + c.text }
+	var shownBy time.Time
 	for _, c := range changes {
 		if a.ignored[describe(c)] {
 			continue
@@ -143,11 +166,12 @@ func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name st
 		if err := a.do(describe(c), func() error { return send(ctx, peers, name, c) }); err != nil {
 			return err
 		}
+		shownBy = time.Now().Add(readBackPatience)
 	}
 	if a.DryRun {
 		return nil
 	}
-	left, err := pending(ctx, peers.First(), name, want)
+	left, err := readBack(ctx, peers.First(), name, want, shownBy)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -49,8 +51,33 @@ type scene struct {
 	dryRun bool
 }
 
+func TestAChangeThatShowsLateIsNotCalledIgnored(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		cluster, began := clusterstub.New(1, 2), time.Now()
+		c := cluster.Add("c")
+		cluster.On("^GET /collections/c ", func() {
+			if time.Since(began) > time.Second {
+				c.Config["hnsw_config"] = map[string]any{"m": 32}
+			}
+		})
+		file, err := declaration.Parse([]byte("collections: {c: {allowRebuild: true, config: {hnsw_config: {m: 32}}}}"))
+		require.NoError(t, err)
+		a := Applier{File: file, Peers: cluster.Client().Peers, Report: func(string) {}}
+		problems, err := a.Reconcile(t.Context())
+		require.NoError(t, err)
+		assert.Empty(t, problems)
+		assert.Len(t, cluster.Changes("^PATCH"), 1)
+	})
+}
+
 func TestWhatAPassChanges(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, checkWhatAPassChanges)
+}
+
+func checkWhatAPassChanges(t *testing.T) {
+	t.Helper()
 	const (
 		graph   = "collections: {c: {allowRebuild: true, config: {hnsw_config: {m: 32}}}}"
 		missing = "collections: {d: {config: {vectors: {}}}}"
