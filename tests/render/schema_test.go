@@ -420,7 +420,7 @@ func other(t *testing.T, key schema.Key) string {
 				value = n / 2
 			}
 		}
-	case strings.HasPrefix(key.Type, "map["), key.Type == "labels", key.Type == "annotations":
+	case strings.HasPrefix(key.Type, "map["), key.Type == "strings", key.Type == "labels", key.Type == "annotations":
 		value = map[string]string{"example.org/other": "other"}
 	case key.Type == "[]string", key.Type == "[]hostname":
 		value = []string{"other"}
