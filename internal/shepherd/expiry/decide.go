@@ -80,7 +80,8 @@ func unixAgeFilters(field string, cutoff time.Time) (expired, undated clusterapi
 }
 
 // leftBehind returns a problem for each alias that has moved from a collection with a retention to one without.
-func leftBehind(file declaration.File, aliases map[string]string) (problems []error) {
+func leftBehind(file declaration.File, names Names) (problems []error) {
+	aliases := names.Aliases
 	declared := policies(file)
 	retained := map[string]bool{}
 	for name := range declared {
@@ -88,6 +89,7 @@ func leftBehind(file declaration.File, aliases map[string]string) (problems []er
 	}
 	for _, alias := range slices.Sorted(maps.Keys(aliases)) {
 		former := []string{file.Aliases.Valid[alias].Collection, aliases[alias+marks.PreviousSuffix]}
+		former = append(former, names.Former[aliases[alias]]...)
 		i := slices.IndexFunc(former, func(name string) bool { return file.Collections.Valid[name].Retention != nil })
 		if i >= 0 && !retained[aliases[alias]] {
 			problems = append(problems, fmt.Errorf("collections.%s.retention: alias %s has moved to %s, whose points never expire; "+

@@ -128,7 +128,7 @@ func TestARetentionThatAnAliasHasLeftIsReported(t *testing.T) {
 	} {
 		file, err := declaration.Parse([]byte(c.values))
 		require.NoError(t, err)
-		assert.Len(t, leftBehind(file, c.aliases), c.problems, name)
+		assert.Len(t, leftBehind(file, Names{Aliases: c.aliases}), c.problems, name)
 	}
 }
 

@@ -84,7 +84,8 @@ func (e *Expirer) Reconcile(ctx context.Context) (problems []error, failed error
 		e.succeeded = map[string]time.Time{}
 	}
 	declared := policies(e.File)
-	var aliases map[string]string
+	// asked stays nil if no retention is due.
+	var asked *clusterapi.Client
 	for _, name := range e.Collections() {
 		if time.Since(e.succeeded[name]) < e.Interval {
 			continue
@@ -94,10 +95,11 @@ func (e *Expirer) Reconcile(ctx context.Context) (problems []error, failed error
 			return problems, err
 		}
 		// The alias is resolved once, so that the counts and the deletes concern the same collection.
-		aliases, err = peers.First().Aliases(ctx)
+		aliases, err := peers.First().Aliases(ctx)
 		if err != nil {
 			return problems, err
 		}
+		asked = peers.First()
 		r := Result{Collection: name}
 		if aliases[name] != "" {
 			r = Result{Collection: aliases[name], Alias: name}
@@ -112,10 +114,14 @@ func (e *Expirer) Reconcile(ctx context.Context) (problems []error, failed error
 			e.succeeded[name] = time.Now()
 		}
 	}
-	if e.Only == "" {
-		problems = append(problems, leftBehind(e.File, aliases)...)
+	if e.Only != "" || asked == nil {
+		return problems, failed
 	}
-	return problems, failed
+	names, err := ReadNames(ctx, asked)
+	if err != nil {
+		return problems, errors.Join(failed, err)
+	}
+	return append(problems, leftBehind(e.File, names)...), failed
 }
 
 // expire completes and reports a result that has only its names.

@@ -127,3 +127,13 @@ func TestARetentionFollowsItsAlias(t *testing.T) {
 	assert.Equal(t, "POST /collections/c/points/delete", s.Changes("")[0].Line)
 	assert.ErrorContains(t, s.expire(t), "aliases.a.retention: field at has no datetime index")
 }
+
+func TestARestoreThatTakesAnAliasFromARetentionIsReported(t *testing.T) {
+	t.Parallel()
+	s := newScene()
+	restored := s.Add("restored")
+	s.Aliases["live"] = "restored"
+	require.NoError(t, s.expire(t))
+	restored.Metadata()[marks.Origin] = marks.OriginValue([]string{"c", "live"})
+	assert.ErrorContains(t, s.expire(t), "collections.c.retention: alias live has moved to restored")
+}
