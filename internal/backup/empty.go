@@ -10,7 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 )
 
-// This file keeps the empty collections of a reinstalled release from hiding the backups of the lost one.
+// This file keeps the empty or nearly empty collections of a reinstalled release from hiding the backups of the lost one.
 
 // refuseEmpty returns ErrEmpty for a cluster without points whose first backup would follow those of another cluster.
 func (t *taker) refuseEmpty(ctx context.Context, runs map[catalog.ID]catalog.Run, cluster string, sources []source) error {
@@ -69,6 +69,39 @@ func (o RestoreOptions) pick(list catalog.Backups, destination string, read cont
 	}
 	chosen, notes := o.pickNewest(filled, destination, read)
 	return chosen, append(notes, fmt.Sprintf("backup %s is skipped, because it has no points to restore: --backup chooses it", b.ID))
+}
+
+// checkSuccessor refuses a backup of a cluster that has never had half of the points of one that it follows. Applications
+// write to a reinstalled release at once, so that its backups are not empty, and only an operator knows which is meant.
+func (o RestoreOptions) checkSuccessor(list catalog.Backups, chosen catalog.Backup, read contentsOf) error {
+	own := slices.DeleteFunc(slices.Clone(list), func(b catalog.Backup) bool { return b.Cluster != chosen.Cluster })
+	for _, last := range lastOfPredecessors(list, chosen.Cluster) {
+		before, _ := o.wantedPoints(last, read)
+		refilled := func(b catalog.Backup) bool {
+			points, known := o.wantedPoints(b, read)
+			return !known || 2*points >= before
+		}
+		if refilled(chosen) || slices.ContainsFunc(own, refilled) {
+			continue
+		}
+		return fmt.Errorf("cluster %s has the newest backup, but has never had half of the %d points of cluster %s before it, "+
+			"as after a reinstall: choose one with --cluster", chosen.Cluster, before, last.Cluster)
+	}
+	return nil
+}
+
+// lastOfPredecessors returns the last sound backup of each cluster that has taken none since a cluster took its first.
+func lastOfPredecessors(list catalog.Backups, cluster string) (last catalog.Backups) {
+	first := slices.IndexFunc(list, func(b catalog.Backup) bool { return b.Cluster == cluster })
+	seen := list[first:].Clusters()
+	for _, b := range slices.Backward(list[:first]) {
+		sound := b.Problem() == "" && b.Failed == 0
+		if sound && b.Cluster != "" && !slices.Contains(seen, b.Cluster) {
+			last = append(last, b)
+			seen = append(seen, b.Cluster)
+		}
+	}
+	return last
 }
 
 // wantedPoints counts the points that a restore takes from a backup. They are unknown if the backup cannot be read, or

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -88,4 +89,36 @@ func backupWithPoints(t *testing.T, position int, words []string) (b catalog.Bac
 	b.Summary = catalog.Summary{ID: catalog.ID(strconv.Itoa(position)), Cluster: words[0]}.WithTotals(contents)
 	b.Missing = words[0] == "damaged"
 	return b, contents
+}
+
+// An application may write to a reinstalled release before anybody restores it.
+func TestARestoreDoesNotChooseBetweenAClusterAndItsSmallSuccessor(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		// backups are the clusters and their points, the oldest first. The destination is cluster a.
+		backups string
+		options RestoreOptions
+		refused bool
+	}{
+		"one point after a reinstall":   {"b 100,a 1", RestoreOptions{}, true},
+		"two reinstalls":                {"b 100,c 1,a 1", RestoreOptions{}, true},
+		"into a third cluster":          {"b 100,c 1", RestoreOptions{}, true},
+		"a named cluster":               {"b 100,a 1", RestoreOptions{Cluster: "a"}, false},
+		"half of the points":            {"b 100,a 50", RestoreOptions{}, false},
+		"restored, and then cleaned up": {"b 100,a 100,a 1", RestoreOptions{}, false},
+		"cleaned up before the loss":    {"b 100,b 1,a 1", RestoreOptions{}, false},
+		"both take backups":             {"b 100,a 1,b 100,a 1", RestoreOptions{}, false},
+		"no point after a reinstall":    {"b 100,a 0", RestoreOptions{}, false},
+	} {
+		s := newScene(t)
+		s.cluster.Metadata[clusterapi.IdentityKey] = "a"
+		for i, text := range strings.Split(c.backups, ",") {
+			s.commit(time.Duration(10-i)*day, func(b *catalog.Summary) {
+				_, err := fmt.Sscan(text, &b.Cluster, &b.Points)
+				require.NoError(t, err)
+			})
+		}
+		_, err := s.Plan(t.Context(), c.options)
+		assert.Equal(t, c.refused, strings.Contains(fmt.Sprint(err), "choose one with --cluster"), "%s: %v", name, err)
+	}
 }

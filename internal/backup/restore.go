@@ -28,10 +28,14 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	b, notes := o.pick(list, to.identity, func(b catalog.Backup) catalog.Contents {
+	read := func(b catalog.Backup) catalog.Contents {
 		contents, _ := j.Catalog.Contents(ctx, b, o.Identities)
 		return contents
-	})
+	}
+	b, notes := o.pick(list, to.identity, read)
+	if err := o.checkSuccessor(list, b, read); err != nil {
+		return Plan{}, err
+	}
 	p, err := j.plan(ctx, b, o, to)
 	p.Notes = slices.Concat(notes, p.Notes)
 	if o.ID == "" && b.Problem() != "" {
