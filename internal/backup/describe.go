@@ -207,6 +207,10 @@ func (s source) objectName(shard catalog.Shard, format fmt.Stringer, process str
 	if s.followed {
 		parts = append(parts, marks.Follow)
 	}
+	// An alias moves to a collection when that is full, so a snapshot from before may be empty.
+	if len(s.Aliases) > 0 {
+		parts = append(parts, s.Aliases)
+	}
 	text, _ := json.Marshal(parts) // all came from JSON
 	sum := sha256.Sum256(text)
 	return fmt.Sprintf("%s-%d", hex.EncodeToString(sum[:8]), shard.ID)

@@ -18,12 +18,16 @@ import (
 func (t *taker) followsLog(task task) bool { return t.WAL != nil && !task.source.followed }
 
 // lineage changes with each update of the collection that restarts its optimizers, because that can bring deleted points
-// back without an entry in the WAL.
+// back without an entry in the WAL. It changes with the aliases too, so that none leads to a snapshot that is kept from
+// before it moved.
 func (t *taker) lineage(task task) string {
 	settings := maps.Clone(task.source.Config)
 	delete(settings, "metadata")
 	delete(settings, "strict_mode_config")
 	parts := []any{task.source.Name, task.source.uuid, task.key, task.shard, settings, t.Format.String()}
+	if len(task.source.Aliases) > 0 {
+		parts = append(parts, task.source.Aliases)
+	}
 	text, _ := json.Marshal(parts) // all came from JSON
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:16])
@@ -68,7 +72,21 @@ func (b base) dueForRenewal() map[string]bool {
 func (b base) mayKeep(task task, last catalog.Snapshot) bool {
 	// A shard key, or a collection without a UUID, may have been deleted and created again.
 	sameShard := task.source.uuid != "" && task.key == nil
-	return sameShard && b.now.Sub(last.Cursor.Segments) < b.FallbackEvery
+	recent := b.now.Sub(last.Cursor.Segments) < b.FallbackEvery
+	return sameShard && recent && !b.lostShard
+}
+
+// lacksShardOf reports whether the last backup has the log of a shard that is not among the sources.
+func (t *taker) lacksShardOf(last catalog.Base, sources []source) bool {
+	lineages := map[string]bool{}
+	for _, s := range sources {
+		for _, shard := range s.Shards {
+			lineages[t.lineage(task{source: s, shard: shard.ID, key: shard.Key})] = true
+		}
+	}
+	return slices.ContainsFunc(last.Snapshots, func(s catalog.Snapshot) bool {
+		return s.Cursor != nil && !lineages[s.Cursor.Lineage]
+	})
 }
 
 // extended returns a snapshot with a further tail of its WAL. The object is zero for a tail without entries.

@@ -15,7 +15,7 @@ import (
 )
 
 // pin finds the base of an incremental backup. Clusters share no objects, so that each can be pruned by itself.
-func (t *taker) pin(ctx context.Context, runs map[catalog.ID]catalog.Run) error {
+func (t *taker) pin(ctx context.Context, runs map[catalog.ID]catalog.Run, sources []source) error {
 	if !t.Catalog.Incremental {
 		return nil
 	}
@@ -24,6 +24,7 @@ func (t *taker) pin(ctx context.Context, runs map[catalog.ID]catalog.Run) error 
 		return err
 	}
 	t.base = newBase(last, t.Sharing, t.began)
+	t.base.lostShard = t.lacksShardOf(last, sources)
 	maps.DeleteFunc(t.snapshots, func(_ string, s catalog.Snapshot) bool { return !t.base.mayResume(t.summary.ID, s) })
 	return nil
 }

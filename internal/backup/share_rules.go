@@ -34,6 +34,9 @@ type base struct {
 	segments map[string]catalog.Object
 	logs     map[string]catalog.Snapshot
 	due      map[string]bool
+	// lostShard is true if one of its shards is gone or has changed. Those points may be in another shard by now, whose
+	// older snapshot would lack them.
+	lostShard bool
 }
 
 func newBase(last catalog.Base, sharing Sharing, now time.Time) base {

@@ -124,6 +124,32 @@ func TestWhichShardKeepsItsOlderRecoveryPoint(t *testing.T) {
 	}
 }
 
+func TestNoShardIsKeptAfterAnotherIsGone(t *testing.T) {
+	t.Parallel()
+	collection := func(name string, aliases ...string) source {
+		return source{uuid: "u", Collection: catalog.Collection{Name: name, Aliases: aliases, Shards: []catalog.Shard{{}}}}
+	}
+	old, next := collection("old", "live"), collection("next")
+	for name, c := range map[string]struct {
+		sources []source
+		kept    bool
+	}{
+		"the same collections": {[]source{old, next}, true},
+		"a new collection":     {[]source{old, next, collection("new")}, true},
+		"a deleted collection": {[]source{next}, false},
+		"an alias has moved":   {[]source{collection("old"), collection("next", "live")}, false},
+	} {
+		run := &taker{}
+		last := catalog.Base{}
+		for _, s := range []source{old, next} {
+			cursor := &catalog.Cursor{Lineage: run.lineage(task{source: s}), Segments: time.Now()}
+			last.Snapshots = append(last.Snapshots, catalog.Snapshot{Cursor: cursor})
+		}
+		b := base{Sharing: Sharing{FallbackEvery: time.Hour}, now: time.Now(), lostShard: run.lacksShardOf(last, c.sources)}
+		assert.Equal(t, c.kept, b.mayKeep(task{source: next}, last.Snapshots[1]), name)
+	}
+}
+
 func TestALockThatIsTooShortIsReported(t *testing.T) {
 	t.Parallel()
 	for lock, notes := range map[time.Duration]int{0: 0, 30 * day: 1, 37 * day: 0} {

@@ -110,7 +110,7 @@ func (t *taker) take(ctx context.Context) error {
 	if err := t.begin(ctx, runs, first); err != nil {
 		return err
 	}
-	if err := t.pin(ctx, runs); err != nil {
+	if err := t.pin(ctx, runs, first); err != nil {
 		return err
 	}
 	return t.copyAndCommit(ctx, first, server)

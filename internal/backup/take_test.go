@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -106,4 +107,33 @@ func TestTheLastRoundLeavesOutOnlyNewShardKeys(t *testing.T) {
 	undescribed.failure = assert.AnError
 	got, _ = dropUncopied(of(copied, catalog.Shard{ID: 2, Key: []byte("2")}), []source{undescribed})
 	assert.Error(t, got.failure, "the key may be an old one")
+}
+
+// An alias moves when its new collection is full, so an earlier snapshot of that collection may be empty.
+func TestAnAliasLeadsToNoEarlierSnapshot(t *testing.T) {
+	t.Parallel()
+	for name, interrupted := range map[string]bool{"in one run": false, "in a continued run": true} {
+		s := newScene(t)
+		next := s.cluster.Add("next")
+		s.cluster.Add("old")
+		s.cluster.Aliases["live"] = "old"
+		ctx, interrupt := context.WithCancel(t.Context())
+		s.cluster.On("^GET /collections/old/.*/snapshot ", func() {
+			for _, replica := range next.Shards[0].Replicas {
+				replica.Content = clusterstub.Content{Version: 8, IDs: []int{1, 2, 3, 4, 5, 6}}
+			}
+			s.cluster.Aliases["live"] = "next"
+			if interrupted {
+				interrupt()
+			}
+		})
+		taken, err := s.Take(ctx, TakeOptions{})
+		interrupt()
+		if interrupted {
+			require.ErrorIs(t, err, context.Canceled)
+			taken, err = s.Take(t.Context(), TakeOptions{ResumeWithin: time.Hour})
+		}
+		require.NoError(t, err, name)
+		assert.EqualValues(t, 6+4, taken.Points, name)
+	}
 }

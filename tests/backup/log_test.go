@@ -262,3 +262,39 @@ func TestTheLogOfAReplicaThatHasLostWrites(t *testing.T) {
 	assert.Contains(t, said, "its replicas differ after a restart")
 	assert.Contains(t, said, "210 points")
 }
+
+// A run sees the new collection before its load, which the log then lacks.
+func TestAShardKeepsNoRecoveryPointFromBeforeItReplacedAnother(t *testing.T) {
+	t.Parallel()
+	for name, replace := range map[string]func(*testing.T, servers){
+		"by an alias": func(t *testing.T, s servers) {
+			require.NoError(t, s.api.SetAliases(t.Context(), map[string]string{"live": "next"}))
+		},
+		"by a deletion": func(t *testing.T, s servers) { require.NoError(t, s.api.DeleteCollection(t.Context(), "old")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
+			f.env["SHEPHERD_FALLBACK_EVERY"] = "1h"
+			for _, collection := range []string{"old", "next"} {
+				s.Call(t, "PUT", "/collections/"+collection+"?timeout=120", `{"vectors": {"size": 1, "distance": "Dot"}}`)
+				s.Call(t, "PUT", "/collections/"+collection+"/points?wait=true", `{"points": [{"id": 0, "vector": [1]}]}`)
+			}
+			require.NoError(t, s.api.SetAliases(t.Context(), map[string]string{"live": "old"}))
+			f.works(t, "backup", s.flag)
+
+			s.Call(t, "PUT", "/collections/next/points?wait=true", `{"points": [{"id": 1, "vector": [1]}]}`)
+			// This ends the log, as a bulk load does.
+			snapshot, err := s.api.SnapshotShard(t.Context(), "next", 0)
+			require.NoError(t, err)
+			require.NoError(t, s.api.RecoverShard(t.Context(), "next", 0, snapshot))
+			require.Contains(t, f.works(t, "backup", s.flag), "shard next/0 keeps its recovery point")
+
+			replace(t, s)
+			f.works(t, "backup", s.flag)
+			s.empty(t)
+			f.works(t, "restore", s.flag)
+			assert.EqualValues(t, 2, s.count(t, "next"))
+		})
+	}
+}
