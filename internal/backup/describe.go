@@ -27,6 +27,8 @@ type source struct {
 	uuid string
 	// followed is true on a standby. Its replicas never optimize, and change without a trace in their update queues.
 	followed bool
+	// frozen is true in a cluster that neither takes writes nor follows, such as a former primary before its rejoin.
+	frozen bool
 	// failure says why it cannot be copied.
 	failure error
 }
@@ -40,6 +42,7 @@ type overview struct {
 	collections []clusterapi.CollectionState
 	configs     map[string]object
 	aliases     map[string]string
+	region      region
 }
 
 func readOverview(ctx context.Context, m clusterclient.Majority) (overview, error) {
@@ -58,8 +61,13 @@ func readOverview(ctx context.Context, m clusterclient.Majority) (overview, erro
 	if err != nil {
 		return overview{}, err
 	}
-	aliases, err := m.Leader.Aliases(ctx)
-	return overview{server: versions[len(versions)-1], collections: state.Collections, configs: configs, aliases: aliases}, err
+	all := overview{server: versions[len(versions)-1], collections: state.Collections, configs: configs}
+	all.region, err = readRegion(ctx, m, configs)
+	if err != nil {
+		return overview{}, err
+	}
+	all.aliases, err = m.Leader.Aliases(ctx)
+	return all, err
 }
 
 // readConfigs returns the configuration of each collection exactly. The description of a collection may come from another
@@ -90,7 +98,7 @@ func (j Job) describe(ctx context.Context, wanted func(name string) bool) (sourc
 			continue
 		}
 		config := all.configs[state.Name]
-		s := source{uuid: state.UUID, followed: marks.IsFollowed(config)}
+		s := source{uuid: state.UUID, followed: marks.IsFollowed(config), frozen: all.region.frozen}
 		s.failure = j.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) (err error) {
 			s.Collection, err = describeCollection(ctx, m, state, config)
 			return err
@@ -101,6 +109,11 @@ func (j Job) describe(ctx context.Context, wanted func(name string) bool) (sourc
 		s.Name = state.Name
 		s.Aliases = aliasesOf[state.Name]
 		sources = append(sources, s)
+	}
+	for _, name := range all.region.uncopied {
+		if wanted(name) {
+			sources = append(sources, source{Collection: catalog.Collection{Name: name}, failure: errUncopied})
+		}
 	}
 	return sources, all.server, context.Cause(ctx)
 }

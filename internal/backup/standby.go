@@ -2,7 +2,9 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
@@ -13,6 +15,30 @@ import (
 
 // This file takes the time of a standby's copy from the follower's records. A replica of a standby is Active however
 // old its points are.
+
+var errUncopied = errors.New("it has not been copied from the primary yet: see shepherd standby status")
+
+// region is how a cluster falls short of the primary of its pair. It is zero for that primary, and without a pair.
+type region struct {
+	// frozen is as in source.
+	frozen bool
+	// uncopied are the primary's collections that a standby lacks.
+	uncopied []string
+}
+
+func readRegion(ctx context.Context, m clusterclient.Majority, configs map[string]object) (region, error) {
+	if m.Single {
+		return region{}, nil
+	}
+	follows := slices.ContainsFunc(slices.Collect(maps.Values(configs)), marks.IsFollowed)
+	if !follows {
+		fenced, err := m.Leader.Metadata(ctx, marks.Fenced)
+		return region{frozen: fenced == "true"}, err
+	}
+	value, err := m.Leader.Metadata(ctx, marks.Uncopied)
+	exists := func(name string) bool { return configs[name] != nil }
+	return region{uncopied: marks.UncopiedNames(value, exists)}, err
+}
 
 // keepNewestCopies removes the replicas of a standby's shard that are behind another, and returns what the rest has.
 func (t *taker) keepNewestCopies(

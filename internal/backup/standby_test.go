@@ -136,3 +136,52 @@ func TestAnOldCopyIsNoNewBackup(t *testing.T) {
 	require.ErrorContains(t, err, "of a standby whose copy is too old")
 	assert.Empty(t, pruned.Deleted)
 }
+
+func TestACollectionWithoutACopyMakesABackupPartial(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		arrange func(*followed)
+		partial bool
+	}{
+		"it waits for its copy":   {func(*followed) {}, true},
+		"it exists by now":        {func(f *followed) { f.cluster.Add("tenant") }, false},
+		"the standby is promoted": {func(f *followed) { clear(f.Metadata()) }, false},
+		"it is excluded":          {func(f *followed) { f.cluster.Metadata["shepherd-standby-uncopied-v1"] = `["scratch"]` }, false},
+	} {
+		f := newFollowed(t)
+		f.storeRecord()
+		f.cluster.Metadata["shepherd-standby-uncopied-v1"] = `["shepherd-tokens","tenant"]`
+		c.arrange(f)
+		taken, err := f.Take(t.Context(), TakeOptions{Exclude: Patterns{"scratch"}})
+		if !c.partial {
+			require.NoError(t, err, name)
+			continue
+		}
+		require.ErrorIs(t, err, ErrPartial, name)
+		require.ErrorContains(t, err, "collection tenant: it has not been copied", name)
+		assert.Equal(t, 1, taken.Failed, name)
+	}
+}
+
+func TestAFormerPrimaryIsNoCurrentCopy(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		fenced         string
+		follows, dated bool
+	}{
+		"a primary":         {"false", false, true},
+		"before its rejoin": {"true", false, false},
+		"after its rejoin":  {"true", true, true},
+	} {
+		f := newFollowed(t)
+		f.cluster.Add("own")
+		f.cluster.Metadata["shepherd-standby-fenced-v1"] = c.fenced
+		if c.follows {
+			f.storeRecord()
+		}
+		taken, err := f.Take(t.Context(), TakeOptions{})
+		require.NoError(t, err, name)
+		assert.EqualValues(t, 8, taken.Points, name)
+		assert.Equal(t, c.dated, !taken.RecoveryPoint().IsZero(), name)
+	}
+}

@@ -300,6 +300,10 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 	t.summary.Ended = time.Now().UTC()
 	t.summary.Server = server
 	t.summary = t.summary.WithTotals(contents)
+	if slices.ContainsFunc(sources, func(s source) bool { return s.frozen }) {
+		// The other region may have taken writes for any time since.
+		t.summary.Standby = catalog.Standby{Copy: true}
+	}
 	contents.Summary = t.summary
 	t.noteCaveats(sources)
 	// A signal between the write of the manifest and its answer would report a complete backup as failed.

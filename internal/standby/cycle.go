@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // observationLife is how long an observation of the primary is used. Recovery points have the time of the observation.
@@ -80,10 +82,29 @@ func (c *cycle) begin(ctx context.Context) (aliases map[string]string, err error
 		return nil, err
 	}
 	c.board.list(c.standby, c.primary)
+	if err := c.storeUncopied(ctx); err != nil {
+		return nil, err
+	}
 	if c.standby.phase == "" {
 		return aliases, c.setPhase(ctx, c.standby, Following)
 	}
 	return aliases, nil
+}
+
+// storeUncopied tells backups which collections the standby lacks. It has to precede the advance of any recovery point,
+// because a backup takes its time from the copies that exist.
+func (c *cycle) storeUncopied(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	stored, err := c.standby.Leader.Metadata(ctx, marks.Uncopied)
+	if err != nil {
+		return err
+	}
+	uncopied := slices.DeleteFunc(c.primary.lasting(), c.standby.has)
+	if slices.Equal(uncopied, marks.UncopiedNames(stored, c.standby.has)) {
+		return nil
+	}
+	return c.standby.Leader.SetMetadata(ctx, marks.Uncopied, encode(uncopied))
 }
 
 // requireFeature returns an error if the servers of either cluster have failed the check of the standby.
@@ -172,6 +193,9 @@ func (c *cycle) observeAgain(ctx context.Context, collection string) error {
 	}
 	before := c.primary.collections[collection]
 	c.primary = now
+	if err := c.storeUncopied(ctx); err != nil {
+		return err
+	}
 	if !compatible(before, now.collections[collection]) {
 		return errRedefined
 	}

@@ -380,7 +380,7 @@ func TestADefinitionStopsAtAStepThatFails(t *testing.T) {
 		s.from.Add("d")
 		s.to.Fail("/telemetry", 3)
 		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), unavailable)
-		assert.Len(s.t, s.to.Changes(""), 1)
+		assert.Len(s.t, s.to.Changes("/collections"), 1)
 	})
 	assert.ErrorIs(t, mayDefine("deleted", observation{}), errRedefined)
 }
@@ -461,4 +461,29 @@ func TestIndexesAreDeletedOnlyAfterTheReplicasAreEqual(t *testing.T) {
 			s.requireNone("/index")
 		})
 	}
+}
+
+// A backup of the standby has the time of the other copies, and must not pass for complete.
+func TestCollectionsWithoutACopyAreStored(t *testing.T) {
+	t.Parallel()
+	const key = "shepherd-standby-uncopied-v1"
+	play(t, "until the primary deletes it", func(s *scene) {
+		waiting := s.from.Add("tenant")
+		waiting.Metadata()[marks.Restore] = "{}"
+		s.write()
+		require.ErrorContains(s.t, s.Cycle(s.t.Context()), "waiting for the end of its restore")
+		assert.Contains(s.t, s.to.Changes("")[0].Line, key, "it comes before a recovery point advances")
+		assert.JSONEq(s.t, `["tenant"]`, s.to.Metadata[key])
+
+		delete(s.from.Collections, "tenant")
+		s.catchUp()
+		assert.JSONEq(s.t, `[]`, s.to.Metadata[key])
+	})
+	play(t, "no copy advances without that list", func(s *scene) {
+		s.from.Add("tenant")
+		s.write()
+		s.to.Fail("^PUT .*"+key, 0)
+		require.ErrorContains(s.t, s.Cycle(s.t.Context()), unavailable)
+		s.requireNone("^PATCH")
+	})
 }

@@ -33,8 +33,8 @@ const (
 const (
 	// phaseKey is written by the follower.
 	phaseKey = "shepherd-standby-v1"
-	// gateKey is written by tend's WriteGate. It is "true" while no proxy passes writes.
-	gateKey = "shepherd-standby-fenced-v1"
+	// gateKey is written by tend's WriteGate.
+	gateKey = marks.Fenced
 	// reportKey is written by tend's WriteGate too. It has the Report, as a JSON text.
 	reportKey = "shepherd-standby-report-v1"
 )

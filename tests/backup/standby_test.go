@@ -31,3 +31,33 @@ func TestTheBackupOfAStandbyRestoresOrdinaryCollections(t *testing.T) {
 	f.works(t, "restore", primary.flag)
 	assert.Equal(t, want, primary.Read(t, "live"))
 }
+
+func TestTheBackupOfAStandbyNamesTheCollectionsThatItLacks(t *testing.T) {
+	t.Parallel()
+	primary, copied := startServers(t, 1, qdrantprocess.Options{}), startServers(t, 1, qdrantprocess.Options{})
+	f, copied := withLog(t, startStore(t), copied)
+	primary.createSealed(t, 1, 1)
+	follower := standby.New(standby.Options{
+		Primary: clusterclient.Cluster{Seeds: []*clusterapi.Client{primary.api}},
+		Standby: clusterclient.Cluster{Seeds: []*clusterapi.Client{copied.api}},
+		Peers:   1, Log: slog.New(slog.DiscardHandler),
+	})
+	require.NoError(t, follower.Cycle(t.Context()))
+	f.works(t, "backup", copied.flag)
+
+	primary.Call(t, "PUT", "/collections/tenant?timeout=120", `{"vectors": {"size": 1, "distance": "Dot"}}`)
+	follower.Peers = 2
+	require.ErrorContains(t, follower.Cycle(t.Context()), "new shards wait for all peers")
+	f.fails(t, "collection tenant: it has not been copied", "backup", copied.flag)
+
+	follower.Peers = 1
+	primary.Call(t, "POST", "/collections/words/points/delete?wait=true", `{"points": [1, 2]}`)
+	require.NoError(t, follower.Cycle(t.Context()))
+	f.works(t, "backup", copied.flag)
+	assert.Positive(t, f.list(t)[2].Reused, "a standby shares its sealed segments")
+	want := primary.Read(t, "words")
+	primary.empty(t)
+	f.works(t, "restore", primary.flag)
+	assert.Equal(t, want, primary.Read(t, "words"))
+	assert.ElementsMatch(t, []string{"tenant", "words"}, primary.collections(t))
+}
