@@ -294,7 +294,7 @@ func TestAShardKeepsNoRecoveryPointFromBeforeItReplacedAnother(t *testing.T) {
 			f.works(t, "backup", s.flag)
 			s.empty(t)
 			f.works(t, "restore", s.flag)
-			assert.EqualValues(t, 2, s.count(t, "next"))
+			assert.Equal(t, 2, s.count(t, "next"))
 		})
 	}
 }
