@@ -203,6 +203,7 @@ func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 		source.setShards(c.shards, c.replicas, 0)
 		return c.to.create(ctx, source.definition)
 	}
+	source.s.noteNotCreated(c.to.name, "shards", "replication-factor")
 	if err := c.to.checkModels(source.definition); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
@@ -114,9 +113,7 @@ func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, exa
 	if err := t.fits(vectorconfig.Dense(to.info.Raw), len(example.Vector), s.flags.Changed("distance")); err != nil {
 		return 0, fmt.Errorf("loading into collection %s: %w", t.collection, err)
 	}
-	if given := s.flags.Given(creating...); len(given) > 0 {
-		s.note("collection %s is there already: --%s only counts when it is created", t.collection, strings.Join(given, ", --"))
-	}
+	s.noteNotCreated(t.collection, creating...)
 	if skip > 0 {
 		lost, err := lostRows(ctx, to, rows, skip)
 		if err != nil {

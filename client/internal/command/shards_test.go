@@ -32,6 +32,7 @@ func TestChangingTheNumberOfShards(t *testing.T) {
 	before := points("products")
 
 	s.line("copy products_v1 products_v2 --shards 3")
+	assert.Contains(t, s.line("copy products_v1 products_v2 --shards 4"), "--shards only counts when it is created")
 	s.refuses("promote products_v2 --alias products --points 301", "FAIL +count")
 	assert.Len(t, s.rest("GET", "/collections/products/cluster", "")["local_shards"], 2)
 	s.line("promote products_v2 --alias products --points 300")

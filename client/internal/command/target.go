@@ -32,6 +32,13 @@ type target struct {
 // creating are the flags that count only when the collection is created, but for distance, which is compared.
 var creating = []string{"quantization", "shards", "replication-factor", "write-consistency-factor", "m", "ef-construct", "on-disk", "profile"}
 
+// noteNotCreated names those of the flags for a new collection that are given, and have no effect on one that exists.
+func (s *settings) noteNotCreated(collection string, flags ...string) {
+	if given := s.flags.Given(flags...); len(given) > 0 {
+		s.note("collection %s is there already: --%s only counts when it is created", collection, strings.Join(given, ", --"))
+	}
+}
+
 func (t *target) define(f *commandline.Set) {
 	f.StringVar(&t.collection, "collection", "", "the collection (required)")
 	f.StringVar(&t.vectorName, "vector-name", "", "name of the vector in the collection; by default the unnamed vector")
