@@ -41,8 +41,8 @@ func (o RestoreOptions) fitting(list catalog.Backups) (catalog.Backups, error) {
 	case len(fitting) > 0:
 		return fitting, nil
 	case len(list) > 0:
-		return nil, fmt.Errorf("there is no such backup: they go from %s to %s, and shepherd backups lists them",
-			list[0].ID, list[len(list)-1].ID)
+		return nil, fmt.Errorf("there is no such backup: they go from %s to %s, are of the clusters %v, and shepherd backups lists them",
+			list[0].ID, list[len(list)-1].ID, list.Clusters())
 	case o.ID != "":
 		return nil, fmt.Errorf("there is no backup %s: shepherd backups lists them", o.ID)
 	default:
@@ -78,8 +78,8 @@ func ofOneCluster(list catalog.Backups, destination string) (own catalog.Backups
 	}
 	own = list.Of(chosen)
 	if len(own) < len(list) {
-		notes = append(notes, "the prefix has backups of several clusters, and "+chosen+
-			" is taken: --cluster or --backup chooses another")
+		notes = append(notes, fmt.Sprintf("the prefix has backups of several clusters, and this one is of %s: "+
+			"--cluster chooses among %v, and --backup any backup", chosen, clusters))
 	}
 	return own, notes
 }

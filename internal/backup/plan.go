@@ -145,7 +145,7 @@ func (o RestoreOptions) plan(b catalog.Backup, contents catalog.Contents, to des
 	var wrong []error
 	for _, name := range o.Collections {
 		if !contents.HasAll(name) {
-			wrong = append(wrong, fmt.Errorf("the backup has no collection %s: a dry run without --collections lists them", name))
+			wrong = append(wrong, fmt.Errorf("the backup has no collection %s: name no alias; a dry run without --collections lists them", name))
 		}
 	}
 	for _, c := range contents.Collections {

@@ -110,6 +110,10 @@ func (o *eraseOptions) eraseAll(
 		}
 		outcomes = append(outcomes, outcome)
 		_, _ = fmt.Fprintf(out, "%s: %s\n", target.Label, o.outcome(outcome.Points))
+		if covering := len(target.Erasures); covering < len(erasures) {
+			_, _ = fmt.Fprintf(out, "%s: that holds for %d of the %d erasures; the others do not cover this collection\n",
+				target.Label, covering, len(erasures))
+		}
 	}
 	for _, name := range gone {
 		_, _ = fmt.Fprintf(out, "%s: there is no such collection; if its points are in another one, add --renamed %[1]s=NEW\n", name)

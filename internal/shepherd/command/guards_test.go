@@ -102,6 +102,7 @@ func TestWhichCommandsDeletePoints(t *testing.T) {
 		{erase + ",misspelled --record -", "", "nothing is deleted", 0},
 		{"erase --collection c --record -", "", "every point would be deleted", 0},
 		{"erase --replay -", record, "no replica has any", 2},
+		{"erase --replay -", record + strings.Replace(record, `"c"`, `"d"`, 1), "c: that holds for 1 of the 2 erasures", 4},
 		{"erase --replay " + missing, "", "reading the record", 0},
 		{"erase --replay -", strings.Replace(record, `"c"`, `"gone"`, 1), "gone: there is no such collection", 0},
 		{"erase --replay - --renamed gone=d", strings.Replace(record, `"c"`, `"gone"`, 1), "d (formerly gone): deleted 1", 2},
@@ -205,6 +206,14 @@ func TestWhichCommandsRestoreOrPrune(t *testing.T) {
 	assert.Contains(t, s.run(t, "", "restore --as *-2"), "differs from the backup")
 	assert.Contains(t, s.run(t, "", "restore --as *-2 --accept-differences"), "restored 2 collections")
 	assert.Contains(t, s.run(t, "", "restore --abort"), "deleted 1 unfinished")
+}
+
+func TestTheResultOfARestoreNamesTheAliasesThatStay(t *testing.T) {
+	t.Parallel()
+	s := newStubbed(t)
+	s.Aliases["live"] = "c"
+	require.Contains(t, s.run(t, "", "backup --encrypt=false"), "is complete")
+	assert.Regexp(t, `restored 2 collections.*the aliases \["live"\] do not lead`, s.run(t, "", "restore --as *-2 --accept-differences"))
 }
 
 func TestTendChangesDataOnlyInAWholeCluster(t *testing.T) {

@@ -105,7 +105,11 @@ func (o *restoreOptions) restore(ctx context.Context, s *session, progress *back
 	}
 	took := time.Since(began).Round(time.Second)
 	result := fmt.Sprintf("restored %d collections from backup %s in %s", len(plan.Collections), plan.Backup.ID, took)
-	return result + withNotes(caveat(plan.Backup.Summary), append(plan.Notes, replayAdvice)), nil
+	notes := plan.Notes
+	if len(plan.Kept) > 0 {
+		notes = append(notes, fmt.Sprintf("the aliases %q do not lead to the restored points: vector promote moves them", plan.Kept))
+	}
+	return result + withNotes(caveat(plan.Backup.Summary), append(notes, replayAdvice)), nil
 }
 
 // freeSpace returns what the sidecars have measured on the data volumes; nil outside a release, or if one has not yet.

@@ -93,7 +93,7 @@ func leftBehind(file declaration.File, names Names) (problems []error) {
 		i := slices.IndexFunc(former, func(name string) bool { return file.Collections.Valid[name].Retention != nil })
 		if i >= 0 && !retained[aliases[alias]] {
 			problems = append(problems, fmt.Errorf("collections.%s.retention: alias %s has moved to %s, whose points never expire; "+
-				"declare the retention as aliases.%[2]s.retention", former[i], alias, aliases[alias]))
+				"declare the retention as aliases.%[2]s.retention, with movable: true", former[i], alias, aliases[alias]))
 		}
 	}
 	return problems
