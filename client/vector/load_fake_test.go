@@ -71,6 +71,19 @@ type fakeServer struct {
 	retry     time.Duration // what a call that is refused as ResourceExhausted is told to wait; 0 for nothing
 }
 
+// refuseBook returns a hook that refuses the batch with the given book. Streams overtake each other, so the number
+// of a call does not say which batch it carries.
+func refuseBook(id uint64, err error) func(int, *qdrant.UpsertPoints) error {
+	return func(_ int, request *qdrant.UpsertPoints) error {
+		for _, point := range request.GetPoints() {
+			if point.GetId().GetNum() == id {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
 // limiter is a bucket of tokens as the server has one for each shard (lib/common/common/src/rate_limiting.rs).
 type limiter struct {
 	perMinute, tokens float64

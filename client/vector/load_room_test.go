@@ -20,7 +20,8 @@ func stopsWithoutRoom(ctx context.Context, t *testing.T, db *vector.DB, fill fun
 	c, err := vector.Open[note](ctx, db, "notes")
 	require.NoError(t, err)
 	const n, half = 1000, 500
-	o := vector.LoadOptions{BatchBytes: 5000}
+	// With a second stream, half of the documents could overtake the first batch, and none would be acknowledged.
+	o := vector.LoadOptions{BatchBytes: 5000, Streams: 1}
 	stats, err := c.Load(ctx, notes(n, func(position int) error {
 		if position == half {
 			fill(true)

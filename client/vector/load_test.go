@@ -263,13 +263,7 @@ func TestLoadWithDuplicates(t *testing.T) {
 func TestLoadContinues(t *testing.T) {
 	t.Parallel()
 	fake := newFakeServer()
-	failing := true
-	fake.onUpsert = func(n int, _ *qdrant.UpsertPoints) error {
-		if failing && n == 20 {
-			return status.Error(codes.InvalidArgument, "it is Tuesday")
-		}
-		return nil
-	}
+	fake.onUpsert = refuseBook(200, status.Error(codes.InvalidArgument, "it is Tuesday"))
 	c := openBooks(t, fake, "books")
 	stats, err := c.Load(t.Context(), books(1000), small)
 	require.ErrorContains(t, err, "it is Tuesday")
@@ -281,7 +275,7 @@ func TestLoadContinues(t *testing.T) {
 		require.Contains(t, fake.points, qdrant.NewIDNum(uint64(n)).String(), "what is acknowledged is there") //nolint:gosec // a small number
 	}
 
-	failing = false
+	fake.onUpsert = nil
 	o := small
 	o.Skip = stats.Acknowledged
 	again, err := c.Load(t.Context(), books(1000), o)
@@ -459,12 +453,7 @@ func TestLoadIsCanceled(t *testing.T) { //nolint:paralleltest // it looks for go
 func TestLoadReportsItsEnd(t *testing.T) {
 	t.Parallel()
 	fake := newFakeServer()
-	fake.onUpsert = func(n int, _ *qdrant.UpsertPoints) error {
-		if n > 10 {
-			return status.Error(codes.PermissionDenied, "forbidden")
-		}
-		return nil
-	}
+	fake.onUpsert = refuseBook(100, status.Error(codes.PermissionDenied, "forbidden"))
 	var last LoadStats
 	o := small
 	o.Progress = func(s LoadStats) { last = s }
@@ -482,12 +471,7 @@ func TestLoadContinuesAtItsPosition(t *testing.T) {
 	c := openBooks(t, fake, "books")
 	o := small
 	o.PositionFile = filepath.Join(t.TempDir(), "position")
-	fake.onUpsert = func(n int, _ *qdrant.UpsertPoints) error {
-		if n > 10 {
-			return status.Error(codes.PermissionDenied, "forbidden")
-		}
-		return nil
-	}
+	fake.onUpsert = refuseBook(100, status.Error(codes.PermissionDenied, "forbidden"))
 	first, err := c.Load(t.Context(), books(1000), o)
 	require.ErrorIs(t, err, ErrUnauthorized)
 	require.Positive(t, first.Acknowledged)
