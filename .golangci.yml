@@ -80,8 +80,8 @@ linters:
           list-mode: lax
           files:
             - "**/client/**"
-            - "**/internal/bench/**"
-            - "**/internal/wordvectors/**"
+            - "**/internal/dev/bench/**"
+            - "**/internal/dev/wordvectors/**"
             - "!**/tests/**"
             - "!$test"
           deny:

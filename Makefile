@@ -195,8 +195,8 @@ test: $(if $(named),test-all,test-short) ## Run the unit and render tests, witho
 
 # Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
 # or kubectl. slowtest.Skip marks single tests in the others.
-SLOW := ./tests/gate ./tests/publish ./internal/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
-  ./internal/local/helm ./internal/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
+SLOW := ./tests/gate ./tests/publish ./internal/dev/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
+  ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
 # Prints the packages whose code or tests start a goroutine.
@@ -217,14 +217,14 @@ test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests 
 	exit $$failed
 
 test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pattern, RACE=1, QDRANT_BIN=/path/to/qdrant to include the tests on real servers).
-	@packages="$(or $(PACKAGES),$$($(call except,$(WITHOUT_RACE) ./internal/local/helm ./internal/local/up)))"; \
+	@packages="$(or $(PACKAGES),$$($(call except,$(WITHOUT_RACE) ./internal/dev/local/helm ./internal/dev/local/up)))"; \
 	$(call gotest,test,$(race) -timeout 60m -run '$(RUN)' $$packages,$(if $(race),CGO_ENABLED=1)); \
 	$(SUMMARY) $(RESULTS)/test.json
 
 # These have no concurrency of their own. With the race detector, Helm and Prometheus take minutes to compile, and
 # the random clusters of internal/shepherd/plan ten times as long.
-# internal/local/helm and internal/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
-# although internal/local/up has concurrency. tests/standby and tests/sequences spend their time in real servers, and
+# internal/dev/local/helm and internal/dev/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
+# although internal/dev/local/up has concurrency. tests/standby and tests/sequences spend their time in real servers, and
 # the tests beside the follower run with the race detector.
 WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
@@ -233,12 +233,12 @@ test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tes
 	@$(call gotest,render,-timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \
 	$(SUMMARY) $(RESULTS)/render.json
 
-# The nested module is compiled as internal/local/controlplane does it; otherwise all of Kubernetes would be compiled
+# The nested module is compiled as internal/dev/local/controlplane does it; otherwise all of Kubernetes would be compiled
 # again.
 test-controlplane: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Test the chart with a real Kubernetes control plane, without Docker (RUN=pattern; SHORT=1 leaves out the slow tests and tests/up).
 	@$(if $(PACKAGES),,assets=$$(go run ./tools/localkube); \
 	(cd tools/kubernetes && export KUBEBUILDER_ASSETS=$$assets GOWORK=off && $(call gotest,envtest,-timeout 60m -run '$(RUN)' .,)) & envtest=$$!;) \
-	$(call gotest,controlplane,-tags controlplane -ldflags=-w -p 4 -parallel 12 $(if $(SHORT),-short -timeout 20m,-timeout 60m) -run '$(RUN)' $(or $(PACKAGES),./internal/local/... ./tests/controlplane/... $(if $(SHORT),,./tests/up/...)),); \
+	$(call gotest,controlplane,-tags controlplane -ldflags=-w -p 4 -parallel 12 $(if $(SHORT),-short -timeout 20m,-timeout 60m) -run '$(RUN)' $(or $(PACKAGES),./internal/dev/local/... ./tests/controlplane/... $(if $(SHORT),,./tests/up/...)),); \
 	$(if $(PACKAGES),,wait $$envtest;) \
 	$(SUMMARY) $(TOGETHER) $(RESULTS)/controlplane.json $(if $(PACKAGES),,$(RESULTS)/envtest.json)
 

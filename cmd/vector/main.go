@@ -10,7 +10,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/vectorcommand"
-	bench "github.com/qdrant-shepherd/shepherd/internal/bench"
+	bench "github.com/qdrant-shepherd/shepherd/internal/dev/bench"
 )
 
 // version is set by the linker.

@@ -13,8 +13,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 const uploads = "snapshots/upload"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 // A bad backup is the newest one, so that a prune deletes good ones in its favour.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 func TestReplicasNeedTheLeaderAndAMajority(t *testing.T) {

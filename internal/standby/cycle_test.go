@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 // unavailable is the reason of the requests that a test lets fail.

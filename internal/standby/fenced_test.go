@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 func TestAProxyThatHidesTheFenceRefusesNoCommand(t *testing.T) {

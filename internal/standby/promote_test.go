@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 // promotes matches the changes with which a promotion becomes irreversible.

@@ -22,9 +22,9 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
-	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
 
 // objectiveFaults happen to real servers while the probe searches.

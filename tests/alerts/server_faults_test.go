@@ -21,7 +21,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // serverFaults happen to real servers.

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/busytest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 )
 
 // patience is for real servers on a busy machine. No test waits so long unless it fails.

@@ -18,9 +18,9 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
-	"github.com/qdrant-shepherd/shepherd/internal/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
 )
 
 // Given the stack with a certificate, when it runs, then clients that trust it are served, and plain requests are not.

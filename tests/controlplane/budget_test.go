@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/controlplane"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )

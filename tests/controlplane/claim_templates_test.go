@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/controlplane"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/claimtemplates"
 	shepherdkube "github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"

@@ -2,7 +2,7 @@
 
 // Package controlplane installs the chart into a real API server with the real controllers and scheduler, and asserts what only they can
 // show: admission and defaulting, the order of rollouts, budgets, autoscaling, permissions, policies, upgrades. It needs Go and nothing
-// else; internal/local/controlplane builds and runs it all. Nodes, pods and volumes are simulated: what needs a running Qdrant is in tests/e2e.
+// else; internal/dev/local/controlplane builds and runs it all. Nodes, pods and volumes are simulated: what needs a running Qdrant is in tests/e2e.
 //
 // CONTROLPLANE_DIR names another directory than artifacts/controlplane for its data and logs.
 package controlplane
@@ -21,7 +21,7 @@ import (
 	authorizationv1 "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/controlplane"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 )

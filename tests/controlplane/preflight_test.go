@@ -21,10 +21,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/controlplane"
-	"github.com/qdrant-shepherd/shepherd/internal/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"

@@ -18,7 +18,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // call is a program and its arguments; what a shell would expand is an x.

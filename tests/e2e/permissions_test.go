@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/qdrant-shepherd/shepherd/internal/repository"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tools/suites/suitefile"
 )

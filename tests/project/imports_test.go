@@ -105,7 +105,7 @@ func TestImports(t *testing.T) {
 	})
 	t.Run("a_violation_is_seen_through_other_packages", func(t *testing.T) {
 		t.Parallel()
-		// tools/up imports internal/local/up, which imports internal/local/helm, which imports Helm.
+		// tools/up imports internal/dev/local/up, which imports internal/dev/local/helm, which imports Helm.
 		assert.Contains(t, violations(t, []string{"./tools/up"}, denied(t, "client")), "helm.sh/helm/v3/pkg/action")
 		// A package of the suites imports terratest.
 		assert.Contains(t, violations(t, []string{"./tests/internal/release"}, denied(t, "shepherd")), "github.com/gruntwork-io/terratest/modules/shell")

@@ -14,9 +14,9 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
-	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
 )
 
 // word is a document with payload, as most have.

@@ -31,9 +31,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 const key = "sesame-open-up-for-these-tests"

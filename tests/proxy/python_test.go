@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // TestPythonClient: Qdrant's own client slows down under a low limit, and meets none under the defaults.

@@ -29,7 +29,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tokens"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
-	"github.com/qdrant-shepherd/shepherd/internal/waittest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 

@@ -1,4 +1,4 @@
-// Command bench runs the benchmark of package internal/bench.
+// Command bench runs the benchmark of package internal/dev/bench.
 package main
 
 import (
@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
-	bench "github.com/qdrant-shepherd/shepherd/internal/bench"
+	bench "github.com/qdrant-shepherd/shepherd/internal/dev/bench"
 )
 
 func main() {

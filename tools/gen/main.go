@@ -4,7 +4,7 @@
 // files that name the newest one. With -check it writes nothing and fails if a file is out of date. Run it at the root of
 // the repository.
 //
-// With -words it only writes the file of frequent words of internal/wordvectors. This downloads the whole package.
+// With -words it only writes the file of frequent words of internal/dev/wordvectors. This downloads the whole package.
 // The result changes only with the package.
 package main
 
@@ -22,11 +22,11 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/qdrant-shepherd/shepherd/internal/gen/examples"
-	"github.com/qdrant-shepherd/shepherd/internal/gen/forward"
-	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/examples"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/forward"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
-	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
 
 func main() {

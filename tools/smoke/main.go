@@ -26,8 +26,8 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
-	"github.com/qdrant-shepherd/shepherd/internal/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 )
 
 // keyVariable holds the API key if no file is given. There is no flag for the key itself, because every user of the

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // The streams in testdata/streams are those of gotestsum over the packages in testdata/broken, as the Makefile runs it. To record them

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // allowance is a test that may be skipped.

@@ -5,7 +5,7 @@
 //	up shepherd COMMAND…   shepherd's status, plan and so on, where servers are processes of this machine
 //
 // Its environment: UP (kind or local), QDRANT_BIN, QDRANT_DOWNLOAD, QDRANT_RELEASES, PORT, TLS, UP_DIR, CLUSTER,
-// KIND_NODE_IMAGE; see package internal/local/up.
+// KIND_NODE_IMAGE; see package internal/dev/local/up.
 package main
 
 import (
@@ -16,7 +16,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/up"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/up"
 )
 
 func main() {

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 func TestWhetherAnAliasIsPointed(t *testing.T) {

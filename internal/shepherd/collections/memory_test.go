@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 func promotedScene() *scene {

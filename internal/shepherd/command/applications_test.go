@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 )
 
 // declaring runs commands with a values file against real servers.

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/busytest"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 func (d declaring) converges(t *testing.T, file string) {

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 // answerOnce answers one request as the peer that its host names. It needs no network, so it works in a synctest bubble.

@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
 )
 
 // secure is a server with TLS that answers GET / with its version, and the file of its CA.

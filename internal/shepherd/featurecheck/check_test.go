@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/clusterstub"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
 func TestOnlyADefiniteAnswerIsAFailure(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
-	"github.com/qdrant-shepherd/shepherd/internal/wordvectors"
 )
 
 func probeOf(url string, declared declaration.Objectives) probe {

@@ -19,7 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
-	"github.com/qdrant-shepherd/shepherd/internal/waittest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 )
 
 func uri(pod string) string { return "http://" + pod + ".q-headless:6335" }

@@ -19,12 +19,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // request asks a real server, and returns the status of its answer.

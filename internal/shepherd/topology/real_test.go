@@ -15,7 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // realCluster is a cluster of real servers with shard c/0 on two of them.

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 var servers = x509.Certificate{DNSNames: []string{"*.q.svc"}, NotAfter: time.Now().Add(20 * time.Hour)}

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
 )
 
 // TestRenewedCertificates: the server restarts for a new certificate only if it can go on with it.

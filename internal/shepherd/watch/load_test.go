@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
-	"github.com/qdrant-shepherd/shepherd/internal/slowtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/racedetector"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 // manyPeers answers for the servers of a large cluster without collections, and counts what one of them is asked.

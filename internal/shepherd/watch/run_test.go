@@ -30,11 +30,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
-	"github.com/qdrant-shepherd/shepherd/internal/waittest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 )
 
 // Most tests run in a bubble, whose time passes only while everything waits: what they say of time depends on no

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
-	"github.com/qdrant-shepherd/shepherd/internal/racedetector"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/racedetector"
 )
 
 // letGo is the moment at which a pod was allowed to stop, since all were deleted.

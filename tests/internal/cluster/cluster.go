@@ -32,7 +32,7 @@ import (
 	kind "sigs.k8s.io/kind/pkg/cluster"
 	kindexec "sigs.k8s.io/kind/pkg/exec"
 
-	"github.com/qdrant-shepherd/shepherd/internal/local/kindload"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/kindload"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"

@@ -13,7 +13,7 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // One writer changes a block of points with each request. The server applies such an update in groups of 32 ids, and the

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/qdrant-shepherd/shepherd/internal/repository"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
 // QuickStart is what the pages tell a newcomer to run, and what they show.

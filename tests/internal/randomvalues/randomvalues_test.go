@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/internal/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 

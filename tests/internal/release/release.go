@@ -23,7 +23,7 @@ import (
 	"github.com/gruntwork-io/terratest/modules/shell"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/repository"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
-	"github.com/qdrant-shepherd/shepherd/internal/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // Needle is the value of one payload field of one point. Its letters do not repeat, so no compression hides it.

@@ -1,0 +1,168 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/client/vector/tune"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/stat"
+)
+
+// Installed is one kind of search in a collection that has the defaults of an installation.
+type Installed struct {
+	Installation string `json:"installation"`
+	Vectors      string `json:"vectors"`
+	Points       int    `json:"points"`
+	Indexed      int    `json:"indexed_vectors"`
+	// BuildCPU is the processor time of all servers from the first write until all replicas are optimized.
+	BuildCPU float64 `json:"build_cpu_seconds"`
+	Filtered bool    `json:"filtered"`
+	// Params are those that `vector tune` finds; nil for a search without parameters.
+	Params *vector.SearchParams `json:"params,omitempty"`
+	// ServerCPU is the processor time of all servers for one search, round by round.
+	ServerCPU stat.Spread `json:"server_cpu_ms"`
+	Promise
+}
+
+// probe is a search that is being measured.
+type probe struct {
+	Installed
+	cluster *cluster
+	tuner   *tune.Tuner
+	options []vector.Option
+	rounds  []float64
+}
+
+// installed measures each size with clusters of its own.
+func (s *session) installed(ctx context.Context) error {
+	o := s.options
+	if o.ServerBinary == "" {
+		s.note("not measured: phase %s: it starts servers, so name a binary with --server-binary", PhaseInstalled)
+		return nil
+	}
+	for _, points := range o.Sizes {
+		name, vectors, err := o.vectorsOf(points)
+		if err != nil {
+			return err
+		}
+		if err := s.installedWith(ctx, name, vectors); err != nil {
+			return fmt.Errorf("%d points: %w", points, err)
+		}
+	}
+	return nil
+}
+
+func (o Options) vectorsOf(points int) (name string, vectors wordvectors.Data, err error) {
+	queries := cmp.Or(o.Queries, wordvectors.Queries)
+	if o.Vectors == "" {
+		name, vectors = wordvectors.ClusteredName, wordvectors.Clustered(points, o.Dimensions)
+	} else {
+		name = filepath.Base(o.Vectors)
+		if vectors, err = readVectors(o.Vectors, queries); err != nil {
+			return "", vectors, err
+		}
+	}
+	vectors = wordvectors.Data{Base: vectors.Base.Head(points), Queries: vectors.Queries.Head(queries)}
+	return fmt.Sprintf("%s, %d dimensions", name, len(vectors.Base.Vectors[0])), vectors, nil
+}
+
+// installedWith loads all installations before it measures any, and then takes them in turn, so that whatever else the
+// machine does falls on each of them.
+func (s *session) installedWith(ctx context.Context, name string, vectors wordvectors.Data) error {
+	var probes []*probe
+	for _, i := range installations {
+		if !slices.Contains(s.options.Installations, i.name) {
+			continue
+		}
+		c := &cluster{}
+		defer c.close()
+		if err := c.start(ctx, s.options, i); err != nil {
+			return fmt.Errorf("%s: %w", i.name, err)
+		}
+		own, err := s.prepareProbes(ctx, c, Installed{Installation: i.name, Vectors: name}, vectors)
+		if err != nil {
+			return fmt.Errorf("%s: %w", i.name, err)
+		}
+		probes = append(probes, own...)
+	}
+	for range s.options.Rounds {
+		for _, p := range probes {
+			if err := p.measureRound(ctx); err != nil {
+				return fmt.Errorf("%s: %w", p.Installation, err)
+			}
+		}
+	}
+	for _, p := range probes {
+		if err := s.findRate(ctx, p, vectors.Queries); err != nil {
+			return fmt.Errorf("%s: %w", p.Installation, err)
+		}
+		s.report.Installed = append(s.report.Installed, p.Installed)
+		s.say("%v", p.cells())
+	}
+	return nil
+}
+
+// prepareProbes loads a cluster, and returns its searches: with and without a filter, and with and without parameters.
+func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installed, vectors wordvectors.Data) ([]*probe, error) {
+	before := c.cpu()
+	indexed, err := c.load(ctx, vectors.Base)
+	if err != nil {
+		return nil, err
+	}
+	common.Points, common.Indexed, common.BuildCPU = vectors.Base.Len(), indexed.Vectors, (c.cpu() - before).Seconds()
+	common.Promise = Promise{Name: promiseSearches, Rate: 500, LimitMs: 10, PerCall: 1}
+	s.say("%s: %d of %d vectors in a graph, after %.0f s of CPU time", common.Installation, common.Indexed, common.Points, common.BuildCPU)
+
+	var probes []*probe
+	for _, filtered := range []bool{false, true} {
+		var filter vector.Filter
+		if filtered {
+			filter = vector.Where("group").Is(0)
+		}
+		tuner, err := tune.New(ctx, c.db, mainCollection, tune.Options{Queries: vectors.Queries.Vectors, Limit: recallAt, Filter: filter})
+		if err != nil {
+			return nil, err
+		}
+		trial, err := tuner.Find(ctx, annRecall)
+		if err != nil {
+			return nil, err
+		}
+		common.Filtered = filtered
+		plain := &probe{Installed: common, cluster: c, tuner: tuner, options: []vector.Option{vector.ServerEF(), filter}}
+		tuned := &probe{Installed: common, cluster: c, tuner: tuner, options: []vector.Option{trial.Params, filter}}
+		tuned.Params = &trial.Params
+		probes = append(probes, plain, tuned)
+	}
+	return probes, nil
+}
+
+// measureRound sends each query once, one after another.
+func (p *probe) measureRound(ctx context.Context) error {
+	before := p.cluster.cpu()
+	measured, err := p.tuner.Measure(ctx, p.options[0]) // the tuner has the filter
+	if err != nil {
+		return err
+	}
+	p.rounds = append(p.rounds, stat.Milliseconds(p.cluster.cpu()-before)/float64(measured.Queries))
+	p.ServerCPU, p.Recall = known(p.rounds), measured.Recall
+	return nil
+}
+
+// findRate finds how many searches a second stay within the limit.
+func (s *session) findRate(ctx context.Context, p *probe, queries wordvectors.Set) error {
+	options := append([]vector.Option{vector.Limit(recallAt), vector.WithoutPayload()}, p.options...)
+	search := func(ctx context.Context, i int) error {
+		_, err := p.cluster.collection.Search(ctx, vector.Nearest(queries.Vectors[i%queries.Len()]), options...)
+		return err
+	}
+	return s.climb(ctx, &p.Promise, func(ctx context.Context, rate float64) (step, error) {
+		s.calm(ctx, p.cluster.cpu) // an overloaded server goes on with the searches that were given up
+		done, _, err := s.tryRate(ctx, p.Promise, rate, search)
+		return done, err
+	})
+}
