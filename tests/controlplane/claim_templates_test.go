@@ -20,7 +20,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/claimtemplates"
 	shepherdkube "github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
@@ -55,12 +54,12 @@ func TestClaimTemplates(t *testing.T) {
 			if version == 4 {
 				helm, manager = c.four, "helm Apply"
 			}
-			helm.Install(t, release.Chart, productionValues(nil, owned))
+			helm.run(t, "install", productionChart(t, owned)...)
 			c.scale(t, 4)
 			c.awaitReady(t, 4)
-			helm.Upgrade(t, release.Chart, productionValues(nil, owned))
+			helm.run(t, "upgrade", productionChart(t, owned)...)
 			claims, first := c.lasting(t), c.statefulSet(t)
-			larger := productionValues(nil, owned, "persistence: {data: {size: 400Gi}}")
+			larger := productionChart(t, owned, "persistence: {data: {size: 400Gi}}")
 
 			changes, err := c.hook(t, false, shepherdkube.Template{Size: 200 * gib})
 			require.NoError(t, err)
@@ -72,18 +71,18 @@ func TestClaimTemplates(t *testing.T) {
 				require.NoError(t, err)
 				assert.Equal(t, "[qdrant-storage from 200Gi to 400Gi]", fmt.Sprint(changes))
 				c.requireOwners(t, []string{manager}, "spec", "template")
-				helm.Upgrade(t, release.Chart, larger)
+				helm.run(t, "upgrade", larger...)
 				c.awaitReady(t, 4)
 
 				_, err = c.hook(t, true, shepherdkube.Template{Size: 200 * gib})
 				require.NoError(t, err)
-				helm.Rollback(t, 2)
+				helm.run(t, "rollback", "2")
 				c.awaitReady(t, 4)
 			}), "no pod is touched")
 			assert.Equal(t, first.Spec, c.statefulSet(t).Spec)
 			assert.Equal(t, claims, c.lasting(t))
 			assert.Equal(t, replaced(downFrom(4)...), c.podsDuring(t, func() {
-				helm.Upgrade(t, release.Chart, productionValues(nil, owned, revised(1)))
+				helm.run(t, "upgrade", productionChart(t, owned, revised(1))...)
 				c.awaitReady(t, 4)
 			}), "the next upgrade is as any other")
 		})

@@ -12,37 +12,26 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // commanded is a release of production in the hands of Helm's commands, as people run them.
 type commanded struct {
 	*deployment
-	three, four *release.Release
+	three, four helmCommand
 }
 
 func newCommanded(t *testing.T) commanded {
 	t.Helper()
-	if err := release.Require(release.Helm3, release.Helm4); err != nil {
-		t.Skipf("SKIP: %v", err)
-	}
 	space := namespace(t)
-	three := release.New(t, &cluster.Cluster{Client: suite.Client, Kubeconfig: suite.plane.Kubeconfig}, space, "q").Using(t, release.Helm3)
-	return commanded{deployment: newDeployment(t, space, "q"), three: three, four: three.Using(t, release.Helm4)}
-}
-
-// productionValues are those of the setup production, and more.
-func productionValues(args []string, more ...string) release.Values {
-	return release.Values{Files: []string{"values/values-prod.yaml"}, YAML: append([]string{localValues}, more...), Args: args}
+	return commanded{deployment: newDeployment(t, space, "q"), three: newHelmCommand(t, "helm", space), four: newHelmCommand(t, "helm4", space)}
 }
 
 // method is how Helm 4 has applied a revision: ssa or csa; Helm 3 leaves it empty, which Helm 4 reads as csa.
 func (c commanded) method(t *testing.T, revision int) string {
 	t.Helper()
-	text, err := c.four.Helm(t, "get", "metadata", "--output", "json", "--revision", strconv.Itoa(revision), c.name)
+	text, err := c.four.try(t, "get", "metadata", "--output", "json", "--revision", strconv.Itoa(revision), c.name)
 	require.NoError(t, err)
 	var metadata struct {
 		ApplyMethod string `json:"applyMethod"`
@@ -67,7 +56,7 @@ func (c commanded) requireOwners(t *testing.T, want []string, path ...string) {
 func TestHelm4(t *testing.T) {
 	t.Parallel()
 	c := newCommanded(t)
-	c.four.Install(t, release.Chart, productionValues(nil))
+	c.four.run(t, "install", productionChart(t)...)
 	c.awaitReady(t, 3)
 	c.requireOwners(t, []string{"helm Apply"}, "spec", "replicas")
 	assert.Equal(t, "ssa", c.method(t, 1))
@@ -77,7 +66,7 @@ func TestHelm4(t *testing.T) {
 	c.requireOwners(t, []string{autoscalerManager + " Update scale"}, "spec", "replicas")
 	c.tell(t, protocol.Guard{MinReplicas: 2, Whole: true})
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.four.Upgrade(t, release.Chart, productionValues(nil, revised(1)))
+		c.four.run(t, "upgrade", productionChart(t, revised(1))...)
 	}))
 	c.awaitReady(t, 5)
 	c.requireOwners(t, []string{"helm Apply", autoscalerManager + " Update scale"}, "spec", "replicas")
@@ -92,24 +81,24 @@ func TestHelm4(t *testing.T) {
 	c.awaitReady(t, 5)
 
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		err := c.four.RollbackE(t, 1)
+		_, err := c.four.try(t, "rollback", c.name, "1")
 		require.ErrorContains(t, err, `conflict with "`+autoscalerManager+`" with subresource "scale"`)
 		require.ErrorContains(t, err, ".spec.replicas")
 	}), "a rollback puts the count of then back, and the autoscaler has another")
 	assert.Equal(t, []string{"1", "1", "1", "1", "1"}, c.revisions(t), "no pod was touched")
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.four.Upgrade(t, release.Chart, productionValues(nil, revised(2)))
+		c.four.run(t, "upgrade", productionChart(t, revised(2))...)
 	}), "the next upgrade is as any other")
 	c.awaitReady(t, 5)
 	require.Equal(t, []int32{5, 3}, c.replicasDuring(t, func() {
-		c.four.Rollback(t, 1, "--force-conflicts")
+		c.four.run(t, "rollback", "1", "--force-conflicts")
 	}), "forced, it is what Helm 3 does")
 	c.awaitReady(t, 3)
 	c.requireOwners(t, []string{"helm Apply"}, "spec", "replicas")
 
 	claims := c.lasting(t)
 	require.NotEmpty(t, claims)
-	c.four.Uninstall(t)
+	c.four.run(t, "uninstall")
 	require.NoError(t, suite.WaitPodsGone(t.Context(), c.namespace, k8s.Selector(c.name), timeouts.PodGone))
 	assert.Equal(t, claims, c.lasting(t))
 }
@@ -119,7 +108,7 @@ func TestHelm4(t *testing.T) {
 func TestHelm4TakesOverFromHelm3(t *testing.T) {
 	t.Parallel()
 	c := newCommanded(t)
-	c.three.Install(t, release.Chart, productionValues(nil))
+	c.three.run(t, "install", productionChart(t)...)
 	c.awaitReady(t, 3)
 	c.requireOwners(t, []string{"helm Update"}, "spec", "template")
 	assert.Empty(t, c.method(t, 1))
@@ -127,14 +116,14 @@ func TestHelm4TakesOverFromHelm3(t *testing.T) {
 	c.scale(t, 5)
 	c.awaitReady(t, 5)
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.four.Upgrade(t, release.Chart, productionValues(nil, revised(1)))
+		c.four.run(t, "upgrade", productionChart(t, revised(1))...)
 	}))
 	c.awaitReady(t, 5)
 	c.requireOwners(t, []string{"helm Update"}, "spec", "template")
 	assert.Equal(t, "csa", c.method(t, 2))
 
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.four.Upgrade(t, release.Chart, productionValues([]string{"--server-side=true"}, revised(2)))
+		c.four.run(t, "upgrade", append(productionChart(t, revised(2)), "--server-side=true")...)
 	}))
 	c.awaitReady(t, 5)
 	c.requireOwners(t, []string{"helm Apply"}, "spec", "template")
@@ -142,19 +131,19 @@ func TestHelm4TakesOverFromHelm3(t *testing.T) {
 	assert.Equal(t, "ssa", c.method(t, 3))
 
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.four.Upgrade(t, release.Chart, productionValues(nil, revised(3)))
+		c.four.run(t, "upgrade", productionChart(t, revised(3))...)
 	}))
 	c.awaitReady(t, 5)
 	assert.Equal(t, "ssa", c.method(t, 4), "it stays so by itself")
 
-	c.four.Rollback(t, 2)
+	c.four.run(t, "rollback", "2")
 	c.awaitReady(t, 5)
 	assert.Equal(t, []string{"1", "1", "1", "1", "1"}, c.revisions(t))
 	assert.Equal(t, "csa", c.method(t, 5), "the method of the revision that it went back to")
 
 	// Helm 3 can take it back.
 	require.Equal(t, []int32{5}, c.replicasDuring(t, func() {
-		c.three.Upgrade(t, release.Chart, productionValues(nil, revised(4)))
+		c.three.run(t, "upgrade", productionChart(t, revised(4))...)
 	}))
 	c.awaitReady(t, 5)
 	assert.Equal(t, []string{"4", "4", "4", "4", "4"}, c.revisions(t))

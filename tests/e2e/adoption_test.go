@@ -5,6 +5,7 @@ package e2e
 import (
 	"testing"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -73,10 +74,9 @@ persistence:
 // claims are the uids of the claims of the release's StatefulSet, by name.
 func (d *deployment) claims(t *testing.T) map[string]types.UID {
 	t.Helper()
-	list, err := d.cluster.CoreV1().PersistentVolumeClaims(d.namespace).List(t.Context(), metav1.ListOptions{})
-	require.NoError(t, err)
+	claims := terratest.ListPersistentVolumeClaimsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{})
 	claims := map[string]types.UID{}
-	for _, claim := range list.Items {
+	for _, claim := range claims {
 		claims[claim.Name] = claim.UID
 	}
 	require.NotEmpty(t, claims)

@@ -191,7 +191,7 @@ func (d *deployment) peers(t *testing.T) []ledger.Peer {
 }
 
 func (d *deployment) peer(ctx context.Context, pod string) (ledger.Peer, func(), error) {
-	address, stop, err := d.cluster.Forward(ctx, d.namespace, pod, 6333)
+	address, stop, err := d.Forward(ctx, pod, 6333)
 	if err != nil {
 		return ledger.Peer{}, nil, err
 	}

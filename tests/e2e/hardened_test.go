@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
@@ -46,8 +46,7 @@ func TestHardened(t *testing.T) {
 	p.awaitProxy(t, 2)
 	d.awaitActive(t, "words", 3)
 
-	balancer, err := c.CoreV1().Services(d.namespace).Get(t.Context(), "q-qdrant-lb", metav1.GetOptions{})
-	require.NoError(t, err)
+	balancer := terratest.GetServiceContext(t, t.Context(), d.Kubectl(), "q-qdrant-lb")
 	nodes, err := c.NodePortTargets(t.Context(), balancer.Spec.Ports[0].NodePort)
 	require.NoError(t, err)
 	entrance := clusterapi.NewWithHTTP("https://"+nodes[0], d.keys["api-key"], &http.Client{Transport: &http.Transport{

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	client "github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
@@ -56,12 +56,10 @@ func TestInstall(t *testing.T) {
 	})
 	t.Run("services_lead_where_they_should", func(t *testing.T) {
 		for name, ports := range map[string]int{"": 2, "-clients": 2, "-headless": 4} {
-			service, err := c.CoreV1().Services(d.namespace).Get(t.Context(), d.Fullname()+name, metav1.GetOptions{})
-			require.NoError(t, err)
+			service := terratest.GetServiceContext(t, t.Context(), d.Kubectl(), d.Fullname()+name)
 			assert.Lenf(t, service.Spec.Ports, ports, "ports of %s", service.Name)
 		}
-		service, err := c.CoreV1().Services(d.namespace).Get(t.Context(), d.Fullname(), metav1.GetOptions{})
-		require.NoError(t, err)
+		service := terratest.GetServiceContext(t, t.Context(), d.Kubectl(), d.Fullname())
 		assert.Equal(t, "ClientIP", string(service.Spec.SessionAffinity))
 	})
 	t.Run("logs_are_json_and_the_audit_log_is_written", func(t *testing.T) {

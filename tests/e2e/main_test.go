@@ -24,6 +24,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gruntwork-io/terratest/modules/logger"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
@@ -42,6 +43,7 @@ var suite struct {
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	logger.Default = logger.Discard // terratest would print each try of a wait
 	os.Exit(run(m))
 }
 
@@ -110,7 +112,7 @@ func closeCluster(ctx context.Context, c *cluster.Cluster) error {
 func missing(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
-	if err := release.Require(); err != nil {
+	if err := release.Require(release.Command(), "kubectl"); err != nil {
 		return err
 	}
 	if cluster.Existing() != "" {

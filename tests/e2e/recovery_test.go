@@ -185,7 +185,7 @@ func (d *deployment) requireWALIsClosed(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, ofClient, ofPeer)
 
-	address, stop, err := d.cluster.Forward(t.Context(), d.namespace, pods[0].Name, 6340)
+	address, stop, err := d.Forward(t.Context(), pods[0].Name, 6340)
 	require.NoError(t, err)
 	defer stop()
 	over := &http.Client{Timeout: timeouts.Request, Transport: &http.Transport{TLSClientConfig: d.tls}}

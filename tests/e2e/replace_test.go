@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -162,10 +163,9 @@ func TestLostNodes(t *testing.T) {
 // claimUIDs returns the UIDs of all claims by their names.
 func (d *deployment) claimUIDs(t *testing.T) map[string]types.UID {
 	t.Helper()
-	list, err := d.cluster.CoreV1().PersistentVolumeClaims(d.namespace).List(t.Context(), metav1.ListOptions{})
-	require.NoError(t, err)
+	claims := terratest.ListPersistentVolumeClaimsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{})
 	uids := map[string]types.UID{}
-	for _, claim := range list.Items {
+	for _, claim := range claims {
 		require.Nil(t, claim.DeletionTimestamp, claim.Name)
 		uids[claim.Name] = claim.UID
 	}

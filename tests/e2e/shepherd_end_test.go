@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -76,8 +77,7 @@ func TestShepherdEndings(t *testing.T) {
 // generatedKeys are the keys that the chart has made.
 func (d *deployment) generatedKeys(t *testing.T) map[string]string {
 	t.Helper()
-	secret, err := d.cluster.CoreV1().Secrets(d.namespace).Get(t.Context(), d.Fullname()+"-keys", metav1.GetOptions{})
-	require.NoError(t, err)
+	secret := terratest.GetSecretContext(t, t.Context(), d.Kubectl(), d.Fullname()+"-keys")
 	keys := map[string]string{}
 	for name, value := range secret.Data {
 		require.GreaterOrEqual(t, len(value), 32)

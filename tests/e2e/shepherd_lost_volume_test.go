@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -296,8 +297,7 @@ func (d *deployment) volumePath(t *testing.T, ordinal int) string {
 	t.Helper()
 	claim, err := d.claim(t.Context(), ordinal)
 	require.NoError(t, err)
-	volume, err := d.cluster.CoreV1().PersistentVolumes().Get(t.Context(), claim.Spec.VolumeName, metav1.GetOptions{})
-	require.NoError(t, err)
+	volume := terratest.GetPersistentVolumeContext(t, t.Context(), d.Kubectl(), claim.Spec.VolumeName)
 	switch {
 	case volume.Spec.HostPath != nil:
 		return path.Clean(volume.Spec.HostPath.Path)

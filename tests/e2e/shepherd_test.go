@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
@@ -99,7 +100,7 @@ func (d *deployment) command(ctx context.Context, args ...string) (stdout, stder
 
 // metric sums the samples of a metric that a pod of shepherd's serves.
 func (d *deployment) metric(ctx context.Context, pod, name string) (float64, error) {
-	address, stop, err := d.cluster.Forward(ctx, d.namespace, pod, 6338)
+	address, stop, err := d.Forward(ctx, pod, 6338)
 	if err != nil {
 		return 0, err
 	}
@@ -301,13 +302,8 @@ func (d *deployment) scale(ctx context.Context, replicas int32) error {
 func (d *deployment) awaitPods(t *testing.T, count int, timeout time.Duration) time.Duration {
 	t.Helper()
 	begin := time.Now()
-	require.NoError(t, k8s.Poll(t.Context(), timeout, fmt.Sprintf("%d pods", count), func(ctx context.Context) error {
-		pods, err := d.cluster.Pods(ctx, d.namespace, d.Selector())
-		if err == nil && len(pods) != count {
-			err = fmt.Errorf("%d pods", len(pods))
-		}
-		return err
-	}))
+	servers := metav1.ListOptions{LabelSelector: d.Selector()}
+	terratest.WaitUntilNumPodsCreatedContext(t, t.Context(), d.Kubectl(), servers, count, int(timeout/timeouts.Tick), timeouts.Tick)
 	return time.Since(begin)
 }
 

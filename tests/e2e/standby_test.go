@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	client "github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -174,8 +175,7 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 	for i, d := range both {
 		d.WaitReady(t, int32(peers[i]))
 		(&proxied{deployment: d}).awaitProxy(t, 1)
-		ca, err := c.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-qdrant-trust", metav1.GetOptions{})
-		require.NoError(t, err)
+		ca := terratest.GetConfigMapContext(t, t.Context(), d.Kubectl(), "q-qdrant-trust")
 		require.True(t, roots.AppendCertsFromPEM([]byte(ca.Data["ca.crt"])))
 		d.tls = &tls.Config{RootCAs: roots, ServerName: "q-qdrant", MinVersion: tls.VersionTLS12}
 		d.awaitOneCluster(t, peers[i])

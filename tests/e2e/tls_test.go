@@ -129,7 +129,7 @@ func (d *deployment) requireOnlyTLS(t *testing.T) {
 // greetPod greets a port of the first pod. Without TLS, it sends a request in the version of HTTP that the port speaks.
 func (d *deployment) greetPod(t *testing.T, port int, config *tls.Config) ([]byte, error) {
 	t.Helper()
-	address, stop, err := d.cluster.Forward(t.Context(), d.namespace, "q-qdrant-0", port)
+	address, stop, err := d.Forward(t.Context(), "q-qdrant-0", port)
 	if err != nil {
 		return nil, err
 	}

@@ -98,7 +98,7 @@ func TestImports(t *testing.T) {
 			assert.True(t, strings.HasPrefix(imported, clientModule), imported)
 		}
 	})
-	t.Run("no_test_compiles_the_AWS_SDK_through_terratest", func(t *testing.T) {
+	t.Run("only_the_tag_e2e_compiles_the_AWS_SDK_through_terratest", func(t *testing.T) {
 		t.Parallel()
 		const modules = "github.com/gruntwork-io/terratest/modules/"
 		assert.Empty(t, violations(t, []string{"-test", "-tags=compose,controlplane", "./..."}, []string{modules + "helm", modules + "k8s", modules + "aws"}))
@@ -108,6 +108,6 @@ func TestImports(t *testing.T) {
 		// tools/up imports internal/dev/local/up, which imports internal/dev/local/helm, which imports Helm.
 		assert.Contains(t, violations(t, []string{"./tools/up"}, denied(t, "client")), "helm.sh/helm/v3/pkg/action")
 		// A package of the suites imports terratest.
-		assert.Contains(t, violations(t, []string{"./tests/internal/release"}, denied(t, "shepherd")), "github.com/gruntwork-io/terratest/modules/shell")
+		assert.Contains(t, violations(t, []string{"-tags=e2e", "./tests/internal/release"}, denied(t, "shepherd")), "github.com/gruntwork-io/terratest/modules/helm")
 	})
 }

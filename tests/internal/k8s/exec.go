@@ -5,20 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
-	"net/http"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/tools/remotecommand"
-	"k8s.io/client-go/transport/spdy"
-	"k8s.io/streaming/pkg/httpstream"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plugin"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // Container is the default container of Exec and Logs.
@@ -63,54 +56,6 @@ func (c *Client) Logs(ctx context.Context, namespace, pod, container string, pre
 		return string(text), fmt.Errorf("logs of %s/%s, container %s: %w", namespace, pod, container, err)
 	}
 	return string(text), nil
-}
-
-// Forward opens a local port that leads to a port of a pod. NetworkPolicies do not apply, because the kubelet
-// connects from within the pod. It ends with stop, with ctx, or with the pod. After a restart of the pod, open a new
-// one.
-func (c *Client) Forward(ctx context.Context, namespace, pod string, port int) (address string, stop func(), err error) {
-	url := c.CoreV1().RESTClient().Post().Resource("pods").Namespace(namespace).Name(pod).SubResource("portforward").URL()
-	transport, upgrader, err := spdy.RoundTripperFor(c.Config)
-	if err != nil {
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s: %w", namespace, pod, err)
-	}
-	tunnel, err := portforward.NewSPDYOverWebsocketDialerForStreaming(url, c.Config)
-	if err != nil {
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s: %w", namespace, pod, err)
-	}
-	old := spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, url)
-	dialer := portforward.NewFallbackDialerForStreaming(tunnel, old, upgradeRefused)
-
-	ctx, cancel := context.WithCancel(ctx)
-	ready := make(chan struct{})
-	forwarder, err := portforward.NewOnAddressesForStreamingWithContext(ctx, dialer, []string{"127.0.0.1"}, []string{"0:" + strconv.Itoa(port)}, ready, io.Discard, io.Discard)
-	if err != nil {
-		cancel()
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s: %w", namespace, pod, err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- forwarder.ForwardPorts() }()
-	deadline, done := context.WithTimeout(ctx, timeouts.Request)
-	defer done()
-	select {
-	case <-ready:
-	case err := <-ended:
-		cancel()
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s, port %d: %w", namespace, pod, port, err)
-	case <-deadline.Done():
-		cancel()
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s, port %d: %w", namespace, pod, port, deadline.Err())
-	}
-	ports, err := forwarder.GetPorts()
-	if err != nil {
-		cancel()
-		return "", nil, fmt.Errorf("forwarding to pod %s/%s, port %d: %w", namespace, pod, port, err)
-	}
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(int(ports[0].Local))), cancel, nil
-}
-
-func upgradeRefused(err error) bool {
-	return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
 }
 
 func tail(text string, most int) string {

@@ -1,17 +1,11 @@
-// Package release drives Helm for the end-to-end tests: the helm command, through terratest, against the suite's
-// cluster. Tests use only Release and Values. HELM selects another command than helm: helm4, or an absolute path.
-//
-// Helm does not wait for pods (no --wait): the tests decide what "ready" means, see Release.WaitReady. terratest
-// would log every command with its output, and values may contain secrets. So it logs nothing, and this package logs
-// each command in one line.
+//go:build e2e
+
 package release
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,8 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gruntwork-io/terratest/modules/helm"
 	"github.com/gruntwork-io/terratest/modules/logger"
-	"github.com/gruntwork-io/terratest/modules/shell"
+	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
@@ -32,18 +27,6 @@ import (
 
 // Chart is the path of the project's chart from the root of the repository.
 const Chart = "charts/qdrant"
-
-// The commands that `make tools` builds, by the major version of Helm.
-const (
-	Helm3 = "helm"
-	Helm4 = "helm4"
-)
-
-// Variable is the environment variable with the helm command, by name or path.
-const Variable = "HELM"
-
-// Command returns the default helm command.
-func Command() string { return cmp.Or(os.Getenv(Variable), Helm3) }
 
 // Values are the values of an installation or upgrade: files first, then documents. Later ones override earlier ones.
 type Values struct {
@@ -57,34 +40,10 @@ type Release struct {
 	Name      string
 	Namespace string
 
+	t       testing.TB // the test that made it
 	cluster *cluster.Cluster
 	command string
 	home    string // helm's own files, so that nothing of the person's is read or written
-}
-
-// Require puts the repository's bin/ first on PATH and says what to do when one of the commands is missing; without
-// any it is Command.
-func Require(commands ...string) error {
-	root, err := repository.Root()
-	if err != nil {
-		return err
-	}
-	bin := filepath.Join(root, "bin")
-	if path := os.Getenv("PATH"); !strings.HasPrefix(path, bin+string(filepath.ListSeparator)) {
-		// Whichever command is found on PATH is run; the pinned one must be it.
-		if err := os.Setenv("PATH", bin+string(filepath.ListSeparator)+path); err != nil {
-			return fmt.Errorf("putting %s on PATH: %w", bin, err)
-		}
-	}
-	if len(commands) == 0 {
-		commands = []string{Command()}
-	}
-	for _, command := range commands {
-		if _, err := exec.LookPath(command); err != nil {
-			return fmt.Errorf("%s is neither in bin/ nor on PATH; run: make tools", command)
-		}
-	}
-	return nil
 }
 
 // New returns a release without installing it.
@@ -93,7 +52,7 @@ func New(t testing.TB, c *cluster.Cluster, namespace, name string) *Release {
 	if err := Require(); err != nil {
 		t.Fatal(err)
 	}
-	return &Release{Name: name, Namespace: namespace, cluster: c, command: Command(), home: t.TempDir()}
+	return &Release{Name: name, Namespace: namespace, t: t, cluster: c, command: Command(), home: t.TempDir()}
 }
 
 // Using returns the same release with another helm command.
@@ -138,12 +97,10 @@ func (r *Release) Install(t testing.TB, chart string, values Values) {
 // InstallE is Install with the error, helm's own message in it, for installs that must be refused.
 func (r *Release) InstallE(t testing.TB, chart string, values Values) error {
 	t.Helper()
-	args, err := r.arguments(t, values)
-	if err != nil {
-		return err
-	}
-	_, err = r.run(t, "install "+chart, "install", append(args, "--timeout", timeouts.Helm.String(), r.Name, fromRoot(chart))...)
-	return err
+	options := r.optionsFor(t, "install", values)
+	return r.timed(t, "install "+chart, func(ctx context.Context) error {
+		return helm.InstallContextE(t, ctx, options, fromRoot(chart), r.Name)
+	})
 }
 
 // Upgrade upgrades the release and fails the test if that fails. It never installs: a release that is not there is an
@@ -158,13 +115,14 @@ func (r *Release) Upgrade(t testing.TB, chart string, values Values) {
 // UpgradeE is Upgrade with the error.
 func (r *Release) UpgradeE(t testing.TB, chart string, values Values) error {
 	t.Helper()
-	args, err := r.arguments(t, values)
-	if err != nil {
-		return err
-	}
-	// Without --install: a test that lost its release would go on with a new one.
-	_, err = r.run(t, "upgrade "+chart, "upgrade", append(args, "--timeout", timeouts.Helm.String(), r.Name, fromRoot(chart))...)
-	return err
+	options := r.optionsFor(t, "upgrade", values)
+	return r.timed(t, "upgrade "+chart, func(ctx context.Context) error {
+		// terratest adds --install, with which a test that lost its release would go on with a new one.
+		if _, err := helm.RunHelmCommandAndGetOutputContextE(t, ctx, options, "history", "--max", "1", r.Name); err != nil {
+			return err
+		}
+		return helm.UpgradeContextE(t, ctx, options, fromRoot(chart), r.Name)
+	})
 }
 
 // Rollback goes back to a revision and fails the test if that fails; 0 is the one before the last.
@@ -178,15 +136,21 @@ func (r *Release) Rollback(t testing.TB, revision int, args ...string) {
 // RollbackE is Rollback with the error.
 func (r *Release) RollbackE(t testing.TB, revision int, args ...string) error {
 	t.Helper()
-	args = append(args, "--timeout", timeouts.Helm.String(), r.Name, strconv.Itoa(revision))
-	_, err := r.run(t, fmt.Sprintf("rollback to %d", revision), "rollback", args...)
-	return err
+	options := r.optionsFor(t, "rollback", Values{Args: args})
+	return r.timed(t, fmt.Sprintf("rollback to %d", revision), func(ctx context.Context) error {
+		return helm.RollbackContextE(t, ctx, options, r.Name, strconv.Itoa(revision))
+	})
 }
 
 // Uninstall removes the release; its volumes stay.
 func (r *Release) Uninstall(t testing.TB) {
 	t.Helper()
-	if _, err := r.run(t, "uninstall", "uninstall", "--timeout", timeouts.Helm.String(), r.Name); err != nil {
+	const purge = true
+	options := r.optionsFor(t, "delete", Values{})
+	err := r.timed(t, "uninstall", func(ctx context.Context) error {
+		return helm.DeleteContextE(t, ctx, options, r.Name, purge)
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -253,7 +217,7 @@ func (r *Release) run(t testing.TB, what, command string, args ...string) (strin
 	t.Helper()
 	var out string
 	err := r.timed(t, what, func(ctx context.Context) (err error) {
-		out, err = shell.RunCommandContextAndGetOutputE(t, ctx, r.prepare(command, args))
+		out, err = helm.RunHelmCommandAndGetOutputContextE(t, ctx, r.options(), command, args...)
 		return err
 	})
 	return out, err
@@ -274,14 +238,13 @@ func (r *Release) timed(t testing.TB, what string, run func(ctx context.Context)
 	return nil
 }
 
-// prepare returns the command line. terratest's packages helm and k8s would add the same two flags, but they import the
-// AWS SDK, which takes minutes to compile.
-func (r *Release) prepare(command string, args []string) *shell.Command {
-	return &shell.Command{
-		Command: r.command,
-		Args:    slices.Concat([]string{command, "--kubeconfig", r.cluster.Kubeconfig, "--namespace", r.Namespace}, args),
-		Logger:  logger.Discard,
-		Env: map[string]string{
+// options are those of every helm command.
+func (r *Release) options() *helm.Options {
+	return &helm.Options{
+		KubectlOptions: r.Kubectl(),
+		Logger:         logger.Discard,
+		EnvVars: map[string]string{
+			programVariable:    programOf(r.command),
 			"HELM_CACHE_HOME":  filepath.Join(r.home, "cache"),
 			"HELM_CONFIG_HOME": filepath.Join(r.home, "config"),
 			"HELM_DATA_HOME":   filepath.Join(r.home, "data"),
@@ -290,23 +253,21 @@ func (r *Release) prepare(command string, args []string) *shell.Command {
 	}
 }
 
-// arguments writes the documents to files that only this user reads: on the command line they would be in the process
-// list.
-func (r *Release) arguments(t testing.TB, values Values) ([]string, error) {
+// optionsFor adds the values and the timeout of a helm command. It writes the documents to files that only this user
+// reads: on the command line they would be in the process list.
+func (r *Release) optionsFor(t testing.TB, command string, values Values) *helm.Options {
 	t.Helper()
-	var args []string
+	options := r.options()
+	options.ExtraArgs = map[string][]string{command: slices.Concat(values.Args, []string{"--timeout", timeouts.Helm.String()})}
 	for _, file := range values.Files {
-		args = append(args, "--values", fromRoot(file))
+		options.ValuesFiles = append(options.ValuesFiles, fromRoot(file))
 	}
-	dir := t.TempDir()
-	for i, document := range values.YAML {
-		file := filepath.Join(dir, fmt.Sprintf("values-%d.yaml", i))
-		if err := os.WriteFile(file, []byte(document), 0o600); err != nil {
-			return nil, fmt.Errorf("writing values of release %s: %w", r.Name, err)
-		}
-		args = append(args, "--values", file)
+	for _, document := range values.YAML {
+		file := filepath.Join(t.TempDir(), "values.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(document), 0o600), "writing values of release %s", r.Name)
+		options.ValuesFiles = append(options.ValuesFiles, file)
 	}
-	return append(args, values.Args...), nil
+	return options
 }
 
 // fromRoot makes a path of the repository absolute; what is none (oci://…, an absolute path) stays as it is.

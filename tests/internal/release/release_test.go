@@ -1,3 +1,5 @@
+//go:build e2e
+
 package release
 
 import (
@@ -55,4 +57,12 @@ func TestAFailureCarriesWhatTheCommandSaid(t *testing.T) {
 	err := New(t, &cluster.Cluster{Kubeconfig: "kubeconfig"}, "space", "q").RollbackE(t, 1)
 	assert.ErrorContains(t, err, "failing rollback to 1 of release q: ")
 	assert.ErrorContains(t, err, "conflict with the autoscaler")
+}
+
+func TestAnUpgradeInstallsNothing(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "program")
+	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\n[ $1 = upgrade ] || { echo release: not found >&2; exit 1; }\n"), 0o700))
+	t.Setenv(Variable, program)
+	err := New(t, &cluster.Cluster{Kubeconfig: "kubeconfig"}, "space", "q").UpgradeE(t, Chart, Values{})
+	assert.ErrorContains(t, err, "release: not found")
 }
