@@ -8,15 +8,11 @@ import (
 	"testing"
 
 	terratest "github.com/gruntwork-io/terratest/modules/k8s"
-	client "github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // TestInstall: Given a namespace under Pod Security "restricted" and a Secret with keys; When production's values are installed; Then
@@ -144,107 +140,4 @@ func testSettings(t *testing.T, d *deployment) {
 		return nil
 	})
 	require.NoError(t, err)
-}
-
-// testVectors does what users do, with the profile's own settings: a graph is built and searched, and real vectors are
-// filtered, updated and deleted.
-func testVectors(t *testing.T, d *deployment) {
-	const name = "words"
-	count := 10_000
-	if full() {
-		count = 100_000
-	}
-	db := d.connect(t, d.keys["api-key"])
-	words, err := wordvectors.Load(t.Context(), count)
-	require.NoError(t, err)
-
-	testGraph(t, db, wordvectors.Clustered(workload.GraphPoints, workload.GraphDimensions))
-
-	require.NoError(t, workload.Create(t.Context(), db, workload.Collection{Name: name, Dim: wordvectors.Dim}))
-	require.NoError(t, workload.CreatePayloadIndexes(t.Context(), db, name))
-	loaded, err := workload.Load(t.Context(), db, name, words.Base)
-	require.NoError(t, err)
-	t.Logf("FIGURE loaded %d points at %.0f/s", loaded.Points, loaded.PerSecond())
-	indexed, err := workload.AwaitOptimized(t.Context(), db, name)
-	require.NoError(t, err)
-	t.Logf("FIGURE indexed: %+v", indexed)
-	if full() {
-		assert.Greater(t, 2*indexed.Vectors, count, "most words are in a graph")
-	}
-
-	recall, err := workload.MeasureRecall(t.Context(), db, name, words.Base, words.Queries.Vectors[:200], workload.Search{})
-	require.NoError(t, err)
-	t.Logf("FIGURE words, without parameters: %s", recall)
-	assert.GreaterOrEqual(t, recall.Value, 0.95)
-	exact, err := workload.MeasureRecall(t.Context(), db, name, words.Base, words.Queries.Vectors[:50], workload.Search{Exact: true})
-	require.NoError(t, err)
-	assert.GreaterOrEqual(t, exact.Value, 0.999, "an exact search finds the true neighbours")
-
-	filtered, err := workload.CheckFilters(t.Context(), db, name, words.Base, words.Queries.Vectors[:20])
-	require.NoError(t, err)
-	t.Logf("FIGURE filtered: %+v", filtered)
-	changed, err := workload.CheckChanges(t.Context(), db, name, words.Base)
-	require.NoError(t, err)
-	t.Logf("FIGURE changed: %+v", changed)
-	scores, err := workload.CheckDistances(t.Context(), db, "distance")
-	require.NoError(t, err)
-	t.Logf("FIGURE %d scores of four distances agree with our own", scores)
-	require.NoError(t, workload.Drop(t.Context(), db, name))
-}
-
-func testGraph(t *testing.T, db *client.Client, data wordvectors.Data) {
-	t.Helper()
-	const name = "graph"
-	indexed, err := workload.LoadDefault(t.Context(), db, name, data.Base)
-	require.NoError(t, err)
-	recall, err := workload.MeasureRecall(t.Context(), db, name, data.Base, data.Queries.Vectors[:100], workload.Search{})
-	require.NoError(t, err)
-	t.Logf("FIGURE graph, without parameters: %+v, %s", indexed, recall)
-	assert.GreaterOrEqual(t, recall.Value, 0.95)
-	require.NoError(t, workload.Drop(t.Context(), db, name))
-}
-
-// TestUninstall: Given a release with data; When it is uninstalled, and installed again under its name; Then its volumes have stayed,
-// and the new release is the old cluster with all of its data.
-func TestUninstall(t *testing.T) {
-	t.Parallel()
-	c := requireCluster(t)
-	d := install(t, c)
-	const name = "kept"
-	words, err := wordvectors.Frequent(1000)
-	require.NoError(t, err)
-	db := d.connect(t, d.keys["api-key"])
-	require.NoError(t, workload.Create(t.Context(), db, workload.Words(name, 3, 2)))
-	_, err = workload.Load(t.Context(), db, name, words.Base)
-	require.NoError(t, err)
-	before, peers := d.claims(t), d.peerIDs(t)
-
-	step(t, "uninstall", func() {
-		d.Uninstall(t)
-		require.NoError(t, c.WaitPodsGone(t.Context(), d.namespace, d.Selector(), timeouts.PodGone))
-	})
-	step(t, "install again", func() {
-		d.Install(t, release.Chart, d.values(t))
-		d.WaitReady(t, 3)
-		d.awaitOneCluster(t, 3)
-	})
-	after := d.claims(t)
-	require.Len(t, before, 6, "data and snapshots of three pods")
-	for claim, uid := range before {
-		assert.Equalf(t, uid, after[claim], "the volume %s is the same", claim)
-	}
-	assert.Equal(t, peers, d.peerIDs(t), "the peers are the same")
-	require.NoError(t, workload.RequireWords(t.Context(), d.connect(t, d.keys["api-key"]), name, words.Base))
-}
-
-// peerIDs are the ids of the peers, by pod.
-func (d *deployment) peerIDs(t *testing.T) map[string]clusterapi.PeerID {
-	t.Helper()
-	ids := map[string]clusterapi.PeerID{}
-	require.NoError(t, d.eachPeer(t.Context(), func(pod string, peer *clusterapi.Client) error {
-		view, err := peer.Cluster(t.Context())
-		ids[pod] = view.PeerID
-		return err
-	}))
-	return ids
 }

@@ -21,6 +21,26 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
+// testHighAvailability replaces every pod by an upgrade to the values, and kills a server. No request may fail after its
+// retries, and no acknowledged write may be lost.
+func (d *deployment) testHighAvailability(t *testing.T, values ...string) {
+	t.Run("rolling_restart", func(t *testing.T) {
+		x := d.beginLedger(t, 2)
+		away := d.watchAway(t)
+		d.roll(t, values...)
+		away.requireOneByOne(t, 3)
+		x.requireNothingLost(t, 3)
+	})
+	t.Run("process_killed", d.testKilledServer)
+}
+
+func (d *deployment) testKilledServer(t *testing.T) {
+	x := d.beginLedger(t, 2)
+	pod := d.Pods(t)[0]
+	step(t, "SIGKILL to the server of "+pod.Name, func() { d.killServer(t, pod) })
+	x.requireNothingLost(t, 3)
+}
+
 // toleratedWithoutNode is how many requests may fail when a node loses its power. Kubernetes sends requests to the lost pod
 // for 50 seconds, and the server needs 13 seconds for each shard to give up the lost replica. The ledger tries for 30 seconds.
 const toleratedWithoutNode = 10
@@ -51,7 +71,7 @@ func TestDisruptions(t *testing.T) {
 
 	d.losePods(t)
 
-	t.Run("node_drain", d.testNodeDrain)
+	t.Run("node_drain", d.testPodDisruptionBudget)
 
 	t.Run("node_stop", func(t *testing.T) {
 		if !c.NodesAreContainers() {
@@ -68,36 +88,47 @@ func TestDisruptions(t *testing.T) {
 	})
 }
 
-// testNodeDrain drains a node. As long as its pod is away, the budget refuses the eviction of another one.
-func (d *deployment) testNodeDrain(t *testing.T) {
-	c := d.cluster
-	x := d.beginLedger(t, 2)
-	pods := d.Pods(t)
-	node := pods[2].Spec.NodeName
-	// The controller counts a pod some time after it has become ready.
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.PodRunning, "the budget allows one eviction", func(ctx context.Context) error {
-		budget, err := c.PolicyV1().PodDisruptionBudgets(d.namespace).Get(ctx, d.Fullname(), metav1.GetOptions{})
-		if err == nil && budget.Status.DisruptionsAllowed != 1 {
-			err = fmt.Errorf("it allows %d", budget.Status.DisruptionsAllowed)
+// losePods deletes a pod, and kills the server of another one. No acknowledged write may be lost by either.
+func (d *deployment) losePods(t *testing.T) {
+	t.Run("pod_delete", func(t *testing.T) {
+		x := d.beginLedger(t, 2)
+		pod := d.Pods(t)[1]
+		step(t, "delete "+pod.Name, func() { d.replace(t, pod) })
+		x.requireNothingLost(t, 3)
+	})
+	t.Run("process_killed", d.testKilledServer)
+}
+
+// replace deletes a pod and waits until another one is ready under its name.
+func (d *deployment) replace(t *testing.T, pod corev1.Pod) {
+	t.Helper()
+	d.deletePod(t, pod.Name)
+	_, err := d.cluster.WaitPodReplaced(t.Context(), d.namespace, pod.Name, pod.UID, timeouts.ClusterFormed)
+	require.NoError(t, err)
+}
+
+// killServer ends the server of a pod with SIGKILL and waits until its container has started again and is ready.
+func (d *deployment) killServer(t *testing.T, pod corev1.Pod) {
+	t.Helper()
+	if !d.cluster.NodesAreContainers() {
+		t.Skip("SKIP: processes can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
+	}
+	restarts := restartsOf(&pod)
+	require.NoError(t, d.cluster.Kill(t.Context(), d.namespace, pod.Name, k8s.Container))
+	_, err := d.cluster.WaitPod(t.Context(), d.namespace, pod.Name, "ready after a restart", timeouts.ClusterFormed, func(pod *corev1.Pod) bool {
+		return k8s.Ready(pod) && restartsOf(pod) > restarts
+	})
+	require.NoError(t, err)
+}
+
+// restartsOf is how often the server's container of a pod was started again.
+func restartsOf(pod *corev1.Pod) int32 {
+	for _, status := range pod.Status.ContainerStatuses {
+		if status.Name == k8s.Container {
+			return status.RestartCount
 		}
-		return err
-	}))
-	step(t, "drain "+node, func() {
-		require.NoError(t, c.Cordon(t.Context(), node, true))
-		t.Cleanup(func() { _ = c.Cordon(context.WithoutCancel(t.Context()), node, false) })
-		require.NoError(t, c.Evict(t.Context(), d.namespace, pods[2].Name))
-	})
-	step(t, "the second eviction is refused", func() {
-		err := c.Evict(t.Context(), d.namespace, pods[1].Name)
-		require.Error(t, err)
-		require.Truef(t, k8s.Refused(err), "refused by the budget, not for another reason: %v", err)
-	})
-	step(t, "the node is back, and so is its pod", func() {
-		require.NoError(t, c.Cordon(t.Context(), node, false))
-		_, err := c.WaitPodReplaced(t.Context(), d.namespace, pods[2].Name, pods[2].UID, timeouts.ClusterFormed)
-		require.NoError(t, err)
-	})
-	x.requireNothingLost(t, 3)
+	}
+	return 0
 }
 
 // stop is how a pod's server ended and what it had written.

@@ -4,88 +4,16 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"testing"
-	"time"
 
-	terratest "github.com/gruntwork-io/terratest/modules/k8s"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
-
-// TestShepherdEndings: Given a release under shepherd with data, and keys that the chart has made, in a namespace that allows little; When it is
-// put to rest, uninstalled, or its namespace is deleted; Then no pod holds that up, what is put to rest comes back as it was, the keys stay the
-// same, and `helm test` passes.
-func TestShepherdEndings(t *testing.T) {
-	t.Parallel()
-	c := requireCluster(t)
-	requireImages(t, c, images.Shepherd)
-	d := prepare(t, c)
-	d.shepherd = true
-	d.restrict(t)
-	expectDenials(d.namespace) // the roles go before the last pod does
-	const generated = "auth: {existingSecret: null, generate: true}"
-	d.Install(t, release.Chart, d.values(t, generated))
-	d.keys = d.generatedKeys(t)
-	d.WaitReady(t, 3)
-	d.awaitOneCluster(t, 3)
-	d.Test(t)
-	// An uninstall deletes the chart's policies before the pods have stopped, and under this one they could ask nobody any more: docs/operations/uninstall.md.
-	require.NoError(t, c.NetworkingV1().NetworkPolicies(d.namespace).Delete(t.Context(), "platform", metav1.DeleteOptions{}))
-	x := d.beginLedger(t, 2)
-	x.Stop()
-
-	step(t, "replicas: 0", func() {
-		d.Upgrade(t, release.Chart, d.values(t, generated, "replicas: 0"))
-		assert.Less(t, d.awaitPods(t, 0, timeouts.PodGone), timeouts.Ended)
-	})
-	step(t, "and back, with everything", func() {
-		d.Upgrade(t, release.Chart, d.values(t, generated))
-		d.WaitReady(t, 3)
-		d.awaitOneCluster(t, 3)
-		d.awaitActive(t, x.collection, 2)
-		x.judge(t)
-	})
-	step(t, "helm uninstall", func() {
-		d.Uninstall(t)
-		assert.Less(t, d.awaitPods(t, 0, timeouts.PodGone), timeouts.Ended)
-	})
-	step(t, "installed again it is the same cluster", func() {
-		d.Install(t, release.Chart, d.values(t, generated))
-		assert.Equal(t, d.keys, d.generatedKeys(t))
-		d.WaitReady(t, 3)
-		d.awaitOneCluster(t, 3)
-		d.awaitActive(t, x.collection, 2)
-		x.judge(t)
-	})
-	step(t, "the namespace is deleted", func() {
-		begin := time.Now()
-		require.NoError(t, c.CoreV1().Namespaces().Delete(t.Context(), d.namespace, metav1.DeleteOptions{}))
-		require.NoError(t, c.WaitPodsGone(t.Context(), d.namespace, d.Selector(), timeouts.PodGone))
-		assert.Less(t, time.Since(begin), timeouts.Ended)
-	})
-}
-
-// generatedKeys are the keys that the chart has made.
-func (d *deployment) generatedKeys(t *testing.T) map[string]string {
-	t.Helper()
-	secret := terratest.GetSecretContext(t, t.Context(), d.Kubectl(), d.Fullname()+"-keys")
-	keys := map[string]string{}
-	for name, value := range secret.Data {
-		require.GreaterOrEqual(t, len(value), 32)
-		keys[name] = string(value)
-	}
-	require.Len(t, keys, 2)
-	return keys
-}
 
 // TestShepherdBadDays: Given a release under shepherd; When tend may not do what it has to, or has the wrong key; Then it says so in a line
 // and a metric, changes nothing on a guess, the cluster serves on, and all is well once the cause is gone.
@@ -136,9 +64,6 @@ func TestShepherdBadDays(t *testing.T) {
 	})
 	x.requireNothingLost(t, 3)
 }
-
-// observationErrors counts the looks of tend that failed.
-const observationErrors = "shepherd_observation_errors_total"
 
 // awaitTendSays waits until tend's log has a line with a word in it.
 func (d *deployment) awaitTendSays(t *testing.T, word string) {

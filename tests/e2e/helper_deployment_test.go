@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,8 +23,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
@@ -304,137 +301,14 @@ func (d *deployment) orphanPods(t *testing.T) {
 	require.NoError(t, d.cluster.AppsV1().StatefulSets(d.namespace).Delete(t.Context(), d.Fullname(), metav1.DeleteOptions{PropagationPolicy: &cascade}))
 }
 
-// disruption is a running ledger over a collection of its own.
-type disruption struct {
-	*ledger.Ledger
-	d          *deployment
-	collection string
-	factor     int
-	begin      time.Time
-	// tolerated is how many requests may fail after all retries.
-	tolerated int
-}
-
-// beginLedger creates a collection with so many copies of each shard and starts to write and read it, without pause, until judged.
-func (d *deployment) beginLedger(t *testing.T, factor int) *disruption {
+// peerIDs are the ids of the peers, by pod.
+func (d *deployment) peerIDs(t *testing.T) map[string]clusterapi.PeerID {
 	t.Helper()
-	return d.beginLedgerOf(t, factor, 1)
-}
-
-// beginLedgerOf is beginLedger with so many copies that must have a write before it is acknowledged.
-func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disruption {
-	t.Helper()
-	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
-	request := ledger.Collection(name, 6, uint32(factor), uint32(consistency))
-	// See TestUpgrades for what a restart of Qdrant 1.18 can lose.
-	if d.idleOptimizers || strings.Contains(images.Qdrant(), ":v1.18.") {
-		request.OptimizersConfig = nil
-	}
-	createCollection(t, d.connect(t, d.keys["api-key"]), request)
-	d.awaitActive(t, name, factor)
-	return d.beginLedgerIn(t, ledger.Config{Collection: name}, factor)
-}
-
-// beginLedgerIn starts to write and read an existing collection.
-func (d *deployment) beginLedgerIn(t *testing.T, config ledger.Config, factor int) *disruption {
-	t.Helper()
-	config.Targets, config.APIKey, config.TLS = d.grpc, d.keys["api-key"], d.tls
-	config.BlockTargets = d.blockTargets
-	l, err := ledger.Start(t.Context(), config)
-	require.NoError(t, err)
-	t.Cleanup(func() { l.Stop() })
-	x := &disruption{Ledger: l, d: d, collection: config.Collection, factor: factor, begin: time.Now()}
-	x.requireWrites(t, "before")
-	return x
-}
-
-// createCollection creates a collection. A server waits 10 s for the consensus and then returns an error, although the cluster may
-// still create the collection. This happens where a peer has just joined.
-func createCollection(t *testing.T, db *client.Client, request *client.CreateCollection) {
-	t.Helper()
-	require.Eventually(t, func() bool {
-		refused := db.CreateCollection(t.Context(), request)
-		if refused == nil {
-			return true
-		}
-		t.Logf("creating collection %s: %v", request.GetCollectionName(), refused)
-		there, err := db.CollectionExists(t.Context(), request.GetCollectionName())
-		return err == nil && there
-	}, timeouts.ClusterFormed, time.Second)
-}
-
-// dropCollection deletes a collection, also in a cluster that is still recovering from a disruption.
-func dropCollection(t *testing.T, db *client.Client, name string) {
-	t.Helper()
-	require.Eventually(t, func() bool {
-		err := workload.Drop(t.Context(), db, name)
-		if err != nil {
-			t.Log(err)
-		}
-		return err == nil
-	}, timeouts.ClusterFormed, time.Second)
-}
-
-// requireWrites waits for a hundred further acknowledged writes: before a disruption so that there is something to lose, after it
-// to see that the service is back.
-func (x *disruption) requireWrites(t *testing.T, when string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), timeouts.ClusterFormed)
-	defer cancel()
-	require.NoErrorf(t, x.AwaitWrites(ctx, 100), "writing %s the disruption", when)
-}
-
-// awaitWhole waits until a release of size peers has rolled out, is one cluster, and has every replica of the ledger's collection back.
-func (x *disruption) awaitWhole(t *testing.T, size int) {
-	t.Helper()
-	x.d.WaitReady(t, int32(size))
-	x.d.awaitOneCluster(t, size)
-	x.d.awaitActive(t, x.collection, x.factor)
-	x.d.awaitCompared(t)
-}
-
-// awaitCompared waits until tend has finished its transfers: until then, the receiver of a snapshot may hold deleted points.
-func (d *deployment) awaitCompared(t *testing.T) {
-	t.Helper()
-	if !d.shepherd {
-		return
-	}
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.Balanced, "the comparisons after transfers", func(ctx context.Context) error {
-		state, err := d.cluster.CoreV1().ConfigMaps(d.namespace).Get(ctx, "q-shepherd", metav1.GetOptions{})
-		if err == nil && len(consistency.Parse(state.Data[consistency.Key]).Received()) > 0 {
-			err = errors.New(state.Data[consistency.Key])
-		}
+	ids := map[string]clusterapi.PeerID{}
+	require.NoError(t, d.eachPeer(t.Context(), func(pod string, peer *clusterapi.Client) error {
+		view, err := peer.Cluster(t.Context())
+		ids[pod] = view.PeerID
 		return err
 	}))
-}
-
-// judge holds what every peer has against the record of the ledger, which it stops, and fails the test where a write is lost.
-func (x *disruption) judge(t *testing.T) ledger.Verdict {
-	t.Helper()
-	if os.Getenv(loseVariable) != "" {
-		require.NoError(t, x.Lose(t.Context()))
-	}
-	verdict := x.Judge(t.Context(), x.d.peers(t))
-	if !x.d.shepherd && len(verdict.Returned) > 0 {
-		t.Logf("LIMIT nothing repairs the server's own recoveries without shepherd: %s", verdict)
-		verdict.Returned = nil
-	}
-	verdict.RequireNoLostWrites(t)
-	return verdict
-}
-
-// loseVariable asks for an acknowledged write to be taken away before each verdict. Every suite must then fail.
-const loseVariable = "E2E_LOSE_WRITE"
-
-// requireNothingLost ends a disruption of a release of size peers: all replicas are back, no acknowledged write is lost, and no more
-// requests failed after their retries than are tolerated, which is none unless a test says so.
-func (x *disruption) requireNothingLost(t *testing.T, size int) ledger.Report {
-	t.Helper()
-	x.requireWrites(t, "after")
-	x.awaitWhole(t, size)
-	verdict := x.judge(t)
-	require.NoError(t, verdict.Report.Within(ledger.Budget{Failed: x.tolerated}), verdict.Report.ErrorSample())
-	t.Logf("LEDGER %s: %s", t.Name(), verdict.Report)
-	dropCollection(t, x.d.connect(t, x.d.keys["api-key"]), x.collection)
-	return verdict.Report
+	return ids
 }

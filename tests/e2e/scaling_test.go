@@ -16,7 +16,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -198,37 +197,4 @@ func (d *deployment) killTend(t *testing.T) {
 	pod, err := d.tend(t.Context())
 	require.NoError(t, err)
 	require.NoError(t, d.cluster.Kill(t.Context(), d.namespace, pod.Name, "tend"))
-}
-
-// TestShepherdAutoscaling: Given a release under shepherd and the autoscaler; When load comes and goes; Then a fourth peer comes and gets its
-// share, goes again once it is empty, and nothing that was acknowledged is lost.
-func TestShepherdAutoscaling(t *testing.T) {
-	c := requireCluster(t)
-	requireImages(t, c, images.MetricsServer)
-	installMetricsServer(t, c)
-	const on = `
-autoscaling:
-  enabled: true
-  maxReplicas: 4
-  targetCPUUtilizationPercentage: 70
-  behavior:
-    scaleUp: {policies: [{type: Pods, value: 1, periodSeconds: 15}], stabilizationWindowSeconds: 0}
-    scaleDown: {policies: [{type: Pods, value: 1, periodSeconds: 15}], stabilizationWindowSeconds: 15}
-resources: {requests: {cpu: 250m}}
-`
-	d := installShepherd(t, c, on)
-	d.idleOptimizers = true // the ledger alone must stay below the CPU target
-	x := d.beginLedger(t, 2)
-	step(t, "3 to 4 under load", func() {
-		stop := d.burn(t)
-		defer stop()
-		d.awaitPods(t, 4, timeouts.ScaledUp)
-		d.WaitReady(t, 4)
-		d.awaitOneCluster(t, 4)
-	})
-	step(t, "4 to 3 when it is calm", func() {
-		d.awaitPods(t, 3, timeouts.ScaledUp+timeouts.Drained)
-		d.awaitOneCluster(t, 3)
-	})
-	x.requireNothingLost(t, 3)
 }
