@@ -272,6 +272,7 @@ func awaitReplicas(t *testing.T, record *k8s.ReplicaWatch, least, most int32) {
 	t.Helper()
 	what := fmt.Sprintf("%d to %d replicas", least, most)
 	require.NoError(t, k8s.Poll(t.Context(), timeouts.Patience, what, func(context.Context) error {
+		require.NoError(t, record.Err())
 		if n := replicas(record); n < least || n > most {
 			return fmt.Errorf("they were %v", record.Values())
 		}

@@ -146,8 +146,7 @@ func (d *deployment) watchStops(t *testing.T) func() []stop {
 	stops := make([]stop, len(pods))
 	var all sync.WaitGroup
 	for i, pod := range pods {
-		watcher, err := d.cluster.CoreV1().Pods(d.namespace).Watch(t.Context(), metav1.ListOptions{
-			FieldSelector: "metadata.name=" + pod.Name, ResourceVersion: pod.ResourceVersion})
+		watcher, err := d.cluster.CoreV1().Pods(d.namespace).Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + pod.Name})
 		require.NoError(t, err)
 		logs, err := d.cluster.CoreV1().Pods(d.namespace).GetLogs(pod.Name, &corev1.PodLogOptions{Container: k8s.Container, Follow: true}).Stream(t.Context())
 		require.NoError(t, err)

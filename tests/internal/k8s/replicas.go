@@ -36,14 +36,19 @@ type ReplicaWatch struct {
 
 // WatchReplicas starts to record. The current value is the first one.
 func (c *Client) WatchReplicas(ctx context.Context, namespace, name string) (*ReplicaWatch, error) {
-	set, err := c.AppsV1().StatefulSets(namespace).Get(ctx, name, metav1.GetOptions{})
+	// A list has the present resourceVersion. That of the StatefulSet may have left the watch cache.
+	byName := fields.OneTermEqualSelector(metav1.ObjectNameField, name).String()
+	list, err := c.AppsV1().StatefulSets(namespace).List(ctx, metav1.ListOptions{FieldSelector: byName})
 	if err != nil {
 		return nil, fmt.Errorf("watching replicas of StatefulSet %s/%s: %w", namespace, name, err)
 	}
+	if len(list.Items) == 0 {
+		return nil, fmt.Errorf("watching replicas of StatefulSet %s/%s: it does not exist", namespace, name)
+	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	watcher, err := watchtools.NewRetryWatcherWithContext(ctx, set.ResourceVersion, &cache.ListWatch{
+	watcher, err := watchtools.NewRetryWatcherWithContext(ctx, list.ResourceVersion, &cache.ListWatch{
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			options.FieldSelector = fields.OneTermEqualSelector(metav1.ObjectNameField, name).String()
+			options.FieldSelector = byName
 			return c.AppsV1().StatefulSets(namespace).Watch(ctx, options)
 		},
 	})
@@ -52,7 +57,7 @@ func (c *Client) WatchReplicas(ctx context.Context, namespace, name string) (*Re
 		return nil, fmt.Errorf("watching replicas of StatefulSet %s/%s: %w", namespace, name, err)
 	}
 	record := &ReplicaWatch{client: c, namespace: namespace, name: name, stop: stop, done: make(chan struct{})}
-	record.see(set)
+	record.see(&list.Items[0])
 	go func() {
 		defer close(record.done)
 		for event := range watcher.ResultChan() {
@@ -95,6 +100,13 @@ func (w *ReplicaWatch) Values() []int32 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return append([]int32(nil), w.values...)
+}
+
+// Err returns the error with which the watch has ended, or nil.
+func (w *ReplicaWatch) Err() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.err
 }
 
 // Stop waits until the record has caught up with the StatefulSet, stops it and returns the values. An error means
