@@ -35,6 +35,7 @@ race = $(if $(filter-out 0 false,$(RACE)),$(if $(shell command -v $$(go env CC))
 
 RUN ?= .
 SUITE ?=
+FROM ?=
 # Packages to test instead of those of the target. Tools that only the packages of the target need are not built then.
 PACKAGES ?=
 # Whether RUN or PACKAGES selects tests.
@@ -256,13 +257,22 @@ test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the
 asked := $(subst $(comma), ,$(SUITE))
 # The results of a second run would replace those of the first.
 $(if $(filter-out $(words $(sort $(asked))),$(words $(asked))),$(error a suite is named twice in SUITE=$(SUITE)))
-suites = $(if $(named),$(or $(asked),all),$(patsubst all,$$(go run ./tools/suites names),$(or $(asked),core)))
-test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-to-end suite core on a kind cluster (SUITE=scaling,losses or SUITE=all runs others; RUN=pattern runs in the cluster of SUITE; FULL=1 searches 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
-	@suites="$(suites)"; \
+suites = $(if $(named),$(or $(asked),all),$$(go run ./tools/suites select '$(or $(SUITE),core)' '$(FROM)'))
+# Several suites share a kind cluster: the first one creates it in this directory, and the recipe deletes it at its end.
+sharing = $(if $(named)$(filter-out 0 false,$(KEEP)),,$(filter all,$(asked))$(word 2,$(asked)))
+define share_cluster
+cluster=qdrant-e2e-$$$$-$$RANDOM; export E2E_SHARED_CLUSTER=$${TMPDIR:-/tmp}/$$cluster; \
+trap '[ ! -d "$$E2E_SHARED_CLUSTER" ] || kind delete cluster --quiet --name $$cluster --kubeconfig "$$E2E_SHARED_CLUSTER/kubeconfig"; rm -rf "$$E2E_SHARED_CLUSTER"' EXIT;
+endef
+test-e2e: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),testname)
+test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-to-end suite core on a kind cluster (SUITE=scaling,losses or SUITE=all runs others, and FROM=name continues there; RUN=pattern runs in the cluster of SUITE; FULL=1 uses 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
+	@suites="$(suites)"; $(if $(sharing),$(share_cluster)) \
 	files=; for suite in $$suites; do \
-		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; \
+		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; began=$$SECONDS; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
 		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 90m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
+		counts=$$($(SUMMARY) $(RESULTS)/e2e-$$suite.json 2>/dev/null | tail -n 1) || true; \
+		echo "== suite $$suite ended after $$((SECONDS - began)) s: $$counts"; \
 		files="$$files $(RESULTS)/e2e-$$suite.json"; \
 	done; \
 	$(SUMMARY) -table $$files
@@ -270,8 +280,8 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-t
 # The nodes of an existing cluster pull for themselves.
 .PHONY: e2e-images
 e2e-images: preflight-e2e
-	@$(if $(named),,for suite in $(suites); do go run ./tools/suites pattern $$suite >/dev/null || exit 2; done;) \
-	[ -n "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $(if $(named),,$(suites))
+	@suites="$(if $(named),,$(suites))"; \
+	[ -n "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $$suites
 
 MINUTES ?= 10
 SEED ?=

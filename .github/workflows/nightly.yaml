@@ -1,5 +1,5 @@
-# Checks that take too long for every change: the oldest and newest versions, fuzzing, random sequences, the slow
-# tests, arm64 and security scans.
+# Checks that take too long for every change: the suites at full size, the oldest and newest versions, fuzzing, random
+# sequences, the slow tests, arm64 and security scans.
 name: nightly
 on:
   schedule:
@@ -11,6 +11,41 @@ concurrency:
   group: nightly
   cancel-in-progress: false
 jobs:
+  suites:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      names: ${{ steps.suites.outputs.names }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+      - id: suites
+        run: make e2e-matrix
+  full-size:
+    needs: suites
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.suites.outputs.names) }}
+    env:
+      FULL: 1
+      SUITE: ${{ matrix.suite }}
+      E2E_INSTALL_CSI: ${{ github.workspace }}/scripts/install-csi.sh
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false, fetch-depth: 0} # the suite upgrades builds earlier releases
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+      - run: make images
+      - run: make programs
+      - run: make test-e2e
+      - if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with: {name: 'e2e-${{ matrix.suite }}', path: artifacts/, if-no-files-found: ignore}
   versions:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -26,7 +61,8 @@ jobs:
         # The commands that `make tools` builds.
         helm: [helm, helm4]
     env:
-      SUITE: core,basics
+      SUITE: core,basics,lifecycle
+      FULL: 1
       HELM: ${{ matrix.helm }}
       KIND_NODE_IMAGE: ${{ matrix.node }}
       E2E_QDRANT_IMAGE: docker.io/qdrant/qdrant:${{ matrix.qdrant }}-unprivileged
@@ -50,6 +86,7 @@ jobs:
         tag: [v1.19.2, v1.20.0]
     env:
       SUITE: core,backups,recovery,standby
+      FULL: 1
       E2E_QDRANT_IMAGE: docker.io/qdrant/qdrant:${{ matrix.tag }}-unprivileged
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
     steps:

@@ -23,7 +23,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestBackups: Given 100,000 vectors, collections with aliases, shard keys and indexes, and a ledger; When a backup is taken while much goes
+// TestBackups: Given a library of vectors, collections with aliases, shard keys and indexes, and a ledger; When a backup is taken while much goes
 // wrong, and then the namespace is deleted with its Secrets and claims; Then the commands of the runbook restore it into 1, 3 and 5 peers.
 func TestBackups(t *testing.T) {
 	t.Parallel()
@@ -38,13 +38,15 @@ func TestBackups(t *testing.T) {
 	prefix := d.namespace + "/q-qdrant"
 	backups := minio.Catalog(t, objectstore.Bucket, prefix)
 	l, server := d.fillLibrary(t), d.showcase(t)
+	allCollections := fmt.Sprintf("%d collections", len(l.collections)+3) // with those of the showcase and the ledger
 	server.CreateTuned(t, 2)
 	server.CreateKeyed(t)
 	tuned, keyed := server.Read(t, "live"), server.Read(t, "keyed")
 	x := d.beginLedger(t, 2)
 
 	step(t, "a backup whose Job and tend are killed, while pods are added, replaced and drained", func() {
-		d.shell(t, "", `kubectl set env cronjob/q-qdrant-backup SHEPHERD_MAX_RATE=1Mi SHEPHERD_PARALLEL=1; kubectl create job now --from cronjob/q-qdrant-backup`)
+		rate := byRun("256Ki", "1Mi") // the backup must last until the disruptions
+		d.shell(t, "", "kubectl set env cronjob/q-qdrant-backup SHEPHERD_PARALLEL=1 SHEPHERD_MAX_RATE="+rate+"; kubectl create job now --from cronjob/q-qdrant-backup")
 		d.awaitMetric(t, "shepherd_backup_progress_ratio", timeouts.Rollout, func(done float64) bool { return done > 0 })
 		pods, err := c.Pods(t.Context(), d.namespace, "job-name=now")
 		require.NoError(t, err)
@@ -53,7 +55,7 @@ func TestBackups(t *testing.T) {
 		d.Upgrade(t, release.Chart, d.values(t, store, taking, "{replicas: 4, auth: {revision: again}}"))
 		d.WaitReady(t, 4)
 		d.shrink(t, func() error { return d.scale(t.Context(), 3) })
-		d.awaitEvent(t, "BackupCompleted", "6 collections")
+		d.awaitEvent(t, "BackupCompleted", allCollections)
 		log := d.shell(t, "", "kubectl logs --selector job-name=now --tail -1")
 		assert.Contains(t, log, "continuing backup")
 		d.awaitPods(t, 3, timeouts.Drained)
@@ -99,7 +101,7 @@ func TestBackups(t *testing.T) {
 			}
 			blocks := runbook(t, "restore.md")
 			script := strings.ReplaceAll(strings.Join(blocks[:4], ""), "kubectl shepherd restore", "kubectl shepherd restore"+flags)
-			require.Contains(t, target.shell(t, filepath.Dir(identity.File), "PREFIX="+prefix+"\n"+script), "restored 6 collections")
+			require.Contains(t, target.shell(t, filepath.Dir(identity.File), "PREFIX="+prefix+"\n"+script), "restored "+allCollections)
 
 			x.JudgeRestored(t.Context(), target.peers(t), taken.Started, taken.Ended).RequireNoLostWrites(t)
 			server := target.showcase(t)

@@ -116,6 +116,7 @@ const withoutShepherd = "shepherd: {enabled: false}\nguard: {enabled: false}"
 func (d *deployment) values(t *testing.T, own ...string) release.Values {
 	t.Helper()
 	base := []string{"autoscaling: {enabled: false}", d.clients(t)}
+	base = append(base, shortPeriods(t)...)
 	if image := images.QdrantValues(); image != "" {
 		base = append(base, image)
 	}

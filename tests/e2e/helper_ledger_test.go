@@ -43,7 +43,12 @@ func (d *deployment) beginLedger(t *testing.T, factor int) *disruption {
 func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disruption {
 	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
-	request := ledger.Collection(name, 6, uint32(factor), uint32(consistency))
+	request := ledger.Collection(name, ledgerShards(factor), uint32(factor), uint32(consistency))
+	if len(d.blockTargets) > 0 && !full() {
+		// Otherwise each large update starts an index build in every replica, which takes up to a whole core.
+		request.OptimizersConfig.IndexingThreshold = new(uint64(16))
+		request.HnswConfig = &client.HnswConfigDiff{M: new(uint64(8)), EfConstruct: new(uint64(32))}
+	}
 	// See TestUpgrades for what a restart of Qdrant 1.18 can lose.
 	if d.idleOptimizers || strings.Contains(images.Qdrant(), ":v1.18.") {
 		request.OptimizersConfig = nil

@@ -25,29 +25,26 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// library is what lies in a release beside the ledger's own collection: real vectors in three collections of different shard counts,
+// library is what lies in a release beside the ledger's own collection: real vectors in collections of different shard counts,
 // two copies of each shard.
 type library struct {
 	d           *deployment
 	collections map[string]wordvectors.Set
 }
 
-// librarySize is how many vectors a library has, all collections together.
-const librarySize = 100_000
-
 // fillLibrary writes the vectors.
 func (d *deployment) fillLibrary(t *testing.T) *library {
 	t.Helper()
-	words, err := wordvectors.Load(t.Context(), librarySize)
+	shardCounts := byRun([]uint32{1, 3}, []uint32{1, 4, 6})
+	words, err := wordvectors.Load(t.Context(), byRun(10_000, 100_000))
 	require.NoError(t, err)
 	db := d.connect(t, d.keys["api-key"])
 	l := &library{d: d, collections: map[string]wordvectors.Set{}}
 	rest := words.Base
-	for i, shards := range []uint32{1, 4, 6} {
-		share := rest
-		if i < 2 {
-			share, rest = rest.Head(librarySize/3), rest.Tail(librarySize/3)
-		}
+	for i, shards := range shardCounts {
+		count := rest.Len() / (len(shardCounts) - i)
+		share := rest.Head(count)
+		rest = rest.Tail(count)
 		name := fmt.Sprintf("words-%d", shards)
 		// What is moved counts here, not how it is searched. The ledger is what keeps optimizers busy.
 		require.NoError(t, workload.Create(t.Context(), db, workload.Collection{

@@ -19,7 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestInterruptions: Given three peers under shepherd, 100,000 vectors and a ledger; When stops come without a hook, and the leader, the API
+// TestInterruptions: Given three peers under shepherd, a library of vectors and a ledger; When stops come without a hook, and the leader, the API
 // server or the network fail in the middle of a change; Then the change ends all the same, and nothing that was acknowledged is lost.
 func TestInterruptions(t *testing.T) {
 	c := requireCluster(t)

@@ -7,7 +7,7 @@
 // expects of it. A run that leaves a namespace, a claim, a Lease, a cordoned node or a container behind fails.
 //
 // It needs Docker, kind's node image, Qdrant's image and helm. Where one is missing every test is skipped, with the command
-// that helps. FULL=1 searches among more vectors; KEEP=1 leaves the cluster; ARTIFACTS=directory
+// that helps. FULL=1 runs with more vectors and shards; KEEP=1 leaves the cluster; ARTIFACTS=directory
 // is where failed tests leave their evidence; E2E_INSTALL_CSI=command installs a storage driver with snapshots, for the tests that need one;
 // E2E_TIMEOUT_SCALE=2 doubles every timeout; E2E_LOSE_WRITE=1 takes an acknowledged write
 // away before each verdict, to see that every suite then fails.
@@ -61,7 +61,7 @@ func run(m *testing.M) (code int) {
 		fmt.Printf("SKIP: %v\n", suite.missing)
 		return m.Run()
 	}
-	c, err := cluster.Start(ctx, cluster.Options{})
+	c, err := cluster.Start(ctx, cluster.Options{Shared: os.Getenv(sharedVariable), ShortPeriods: !full()})
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "e2e: %v\n", err)
 		return 1
@@ -72,7 +72,11 @@ func run(m *testing.M) (code int) {
 			code = max(code, 1)
 		}
 	}
-	defer func() { fail(closeCluster(ctx, c)) }()
+	defer func() {
+		if code != 0 || !handsClusterOn() {
+			fail(closeCluster(ctx, c))
+		}
+	}()
 	before, err := c.Inventory(ctx)
 	if err != nil {
 		fail(err)
@@ -94,6 +98,19 @@ func run(m *testing.M) (code int) {
 	}
 	fail(c.AwaitNothingLeft(ctx, before))
 	return code
+}
+
+// sharedVariable names the directory of a cluster that the suites of one `make test-e2e` share.
+const sharedVariable = "E2E_SHARED_CLUSTER"
+
+// handsClusterOn reports whether the next suite may use the cluster, if this one passes.
+func handsClusterOn() bool {
+	file, err := suitefile.Read("../..")
+	if err != nil || os.Getenv(sharedVariable) == "" {
+		return false
+	}
+	running, err := file.Suite(os.Getenv(suiteVariable))
+	return err == nil && !running.BreaksNodes
 }
 
 // closeCluster deletes a cluster of this run's own, and makes sure that none of its containers stays.
@@ -124,11 +141,6 @@ func missing(ctx context.Context) error {
 	return images.Present(ctx, images.Node(), images.Qdrant())
 }
 
-func full() bool {
-	value := os.Getenv("FULL")
-	return value != "" && value != "0" && value != "false"
-}
-
 // requireCluster is the first call of every test.
 func requireCluster(t *testing.T) *cluster.Cluster {
 	t.Helper()
@@ -136,6 +148,17 @@ func requireCluster(t *testing.T) *cluster.Cluster {
 		t.Skipf("SKIP: %v", suite.missing)
 	}
 	return suite.cluster
+}
+
+// suiteOf returns the suite that lists a test.
+func suiteOf(t *testing.T) suitefile.Suite {
+	t.Helper()
+	file, err := suitefile.Read("../..")
+	require.NoError(t, err)
+	test, _, _ := strings.Cut(t.Name(), "/")
+	at := slices.IndexFunc(file.Suites, func(s suitefile.Suite) bool { return slices.Contains(s.Tests, test) })
+	require.NotEqual(t, -1, at, "%s is in no suite; add it to %s", test, suitefile.Path)
+	return file.Suites[at]
 }
 
 // requireDeclared fails the test unless its suite lists the need.

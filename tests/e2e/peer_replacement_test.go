@@ -22,7 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestReplace: Given three peers on volumes of a class that cannot expand, 100,000 vectors and a ledger; When each peer in turn is replaced
+// TestReplace: Given three peers on volumes of a class that cannot expand, a library of vectors and a ledger; When peers in turn are replaced
 // onto a smaller volume of another class, once with tend killed and once with a volume that is broken; Then nothing is lost, and the shards
 // are even again.
 func TestReplace(t *testing.T) {
@@ -64,7 +64,7 @@ func TestReplace(t *testing.T) {
 		assert.Equal(t, driver.StorageClass+" 2Gi", *claim.Spec.StorageClassName+" "+claim.Status.Capacity.Storage().String())
 	}
 
-	for ordinal := range 3 {
+	for ordinal := range byRun(2, 3) { // the third is replaced like the first
 		t.Run(fmt.Sprint("pod_", ordinal), func(t *testing.T) {
 			s, old := l.beginScene(t), d.claimUIDs(t)
 			if ordinal == 1 {

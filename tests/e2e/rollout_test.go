@@ -25,7 +25,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestShepherdRollouts: Given three peers under shepherd, two copies of each shard, 100,000 vectors and a ledger; When pods are replaced,
+// TestShepherdRollouts: Given three peers under shepherd, two copies of each shard, a library of vectors and a ledger; When pods are replaced,
 // taken away or cut off in every way that Kubernetes knows; Then they go one at a time, each when its shards are whole elsewhere, and
 // nothing that was acknowledged is lost.
 func TestShepherdRollouts(t *testing.T) {
@@ -55,14 +55,9 @@ func TestShepherdRollouts(t *testing.T) {
 	})
 	l := d.fillLibrary(t)
 
-	t.Run("config_change", func(t *testing.T) {
+	t.Run("config_and_image_change", func(t *testing.T) {
 		s := l.beginScene(t)
-		d.roll(t, "performance: {maxSearchThreads: 2}")
-		s.requireNothingLost(t, 3)
-	})
-	t.Run("image_change", func(t *testing.T) {
-		s := l.beginScene(t)
-		d.roll(t, "image: {tag: v"+images.Version()+"}")
+		d.roll(t, "performance: {maxSearchThreads: 2}", "image: {tag: v"+images.Version()+"}")
 		s.requireNothingLost(t, 3)
 	})
 

@@ -4,24 +4,27 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	terratest "github.com/gruntwork-io/terratest/modules/k8s"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestShepherdScaling: Given three peers under shepherd, 100,000 vectors and a ledger; When the cluster grows and shrinks, by an upgrade,
+// TestShepherdScaling: Given three peers under shepherd, a library of vectors and a ledger; When the cluster grows and shrinks, by an upgrade,
 // by `kubectl scale`, half-way and back, and while what moves the shards is killed; Then new peers get their share, leaving ones go
 // empty, and nothing that was acknowledged is lost.
 func TestShepherdScaling(t *testing.T) {
@@ -31,33 +34,18 @@ func TestShepherdScaling(t *testing.T) {
 	d.sendLargeUpdates(t)
 	l := d.fillLibrary(t)
 
-	t.Run("3_to_5_by_upgrade", func(t *testing.T) {
+	t.Run("3_to_5_by_upgrade_and_tend_is_killed", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.Upgrade(t, release.Chart, d.values(t, "replicas: 5"))
-		d.WaitReady(t, 5)
-		d.awaitBalanced(t, 5)
-		s.requireNothingLost(t, 5)
-	})
-	t.Run("5_to_3_by_upgrade", func(t *testing.T) {
-		s := l.beginScene(t)
-		d.shrink(t, func() error { return d.UpgradeE(t, release.Chart, d.values(t)) })
-		d.awaitPods(t, 3, timeouts.Drained)
-		d.awaitOneCluster(t, 3)
-		s.requireNothingLost(t, 3)
-	})
-
-	t.Run("3_to_5_by_kubectl_scale_and_tend_is_killed", func(t *testing.T) {
-		s := l.beginScene(t)
-		require.NoError(t, d.scale(t.Context(), 5))
 		d.awaitMoving(t, 3, 4)
 		step(t, "SIGKILL to tend in the middle of it", func() { d.killTend(t) })
 		d.WaitReady(t, 5)
 		d.awaitBalanced(t, 5)
 		s.requireNothingLost(t, 5)
 	})
-	t.Run("5_to_3_and_back_in_the_middle", func(t *testing.T) {
+	t.Run("5_to_3_by_upgrade_and_back_by_kubectl_scale_in_the_middle", func(t *testing.T) {
 		s := l.beginScene(t)
-		d.shrink(t, func() error { return d.scale(t.Context(), 3) })
+		d.shrink(t, func() error { return d.UpgradeE(t, release.Chart, d.values(t)) })
 		d.awaitMoving(t, 0, 1, 2)
 		require.NoError(t, d.scale(t.Context(), 5))
 		d.WaitReady(t, 5)
@@ -97,6 +85,13 @@ func TestShepherdScaling(t *testing.T) {
 		d.awaitOneCluster(t, 3)
 		single.requireNothingLost(t, 3)
 		s.requireNothingLost(t, 3)
+	})
+
+	// Without a stale replica, the verdicts above would say nothing about the repairs of tend.
+	t.Run("a_transfer_missed_updates_and_was_repaired", func(t *testing.T) {
+		events := terratest.ListEventsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{FieldSelector: "reason=" + decide.PointsReturned})
+		t.Logf("FIGURE %d Events about stale replicas", len(events))
+		assert.NotEmpty(t, events, "no large update has met a transfer")
 	})
 
 	t.Run("a_shrink_that_can_not_work", func(t *testing.T) {
@@ -150,42 +145,55 @@ func (d *deployment) shepherdScale(t *testing.T, args ...string) {
 	t.Log(stdout)
 }
 
-// awaitMoving waits until one of the given pods receives a shard.
+// awaitMoving waits until one of the given pods receives a shard. A small shard moves within a second, so it asks only the
+// first pod, which never leaves, and asks often.
 func (d *deployment) awaitMoving(t *testing.T, to ...int) {
 	t.Helper()
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, fmt.Sprintf("shards on their way to pods %v", to), func(ctx context.Context) error {
-		targets := map[clusterapi.PeerID]bool{}
-		moving := false
-		err := d.eachPeer(ctx, func(pod string, peer *clusterapi.Client) error {
-			view, err := peer.Cluster(ctx)
-			if err != nil {
-				return nil //nolint:nilerr // one that is still joining
-			}
-			for _, ordinal := range to {
-				if pod == fmt.Sprintf("%s-%d", d.Fullname(), ordinal) {
-					targets[view.PeerID] = true
-				}
-			}
-			names, err := peer.Collections(ctx)
-			if err != nil {
-				return nil //nolint:nilerr // as above
-			}
-			for _, name := range names {
-				shards, err := peer.CollectionCluster(ctx, name)
-				if err != nil {
-					continue
-				}
-				for _, transfer := range shards.Transfers {
-					moving = moving || targets[transfer.To]
-				}
-			}
-			return nil
-		})
-		if err == nil && !moving {
-			err = errors.New("nothing yet")
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.ClusterFormed)
+	defer cancel()
+	first, stop, err := d.peer(ctx, d.Fullname()+"-0")
+	require.NoError(t, err)
+	defer stop()
+	what := fmt.Sprintf("shards on their way to pods %v", to)
+	require.NoError(t, wait.Until(ctx, what, wait.Options{Every: 100 * time.Millisecond}, func(ctx context.Context) error {
+		uris, err := receivers(ctx, first.Client)
+		if err != nil {
+			return err
 		}
-		return err
+		for _, ordinal := range to {
+			if strings.Contains(strings.Join(uris, " "), fmt.Sprintf("//%s-%d.", d.Fullname(), ordinal)) {
+				return nil
+			}
+		}
+		return fmt.Errorf("the receivers are %v", uris)
 	}))
+}
+
+// receivers returns the URIs of the peers that receive a shard.
+func receivers(ctx context.Context, peer *clusterapi.Client) ([]string, error) {
+	view, err := peer.Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	uriOf := map[clusterapi.PeerID]string{}
+	for _, member := range view.Peers {
+		uriOf[member.ID] = member.URI
+	}
+	names, err := peer.Collections(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var uris []string
+	for _, name := range names {
+		shards, err := peer.CollectionCluster(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		for _, transfer := range shards.Transfers {
+			uris = append(uris, uriOf[transfer.To])
+		}
+	}
+	return uris, nil
 }
 
 // killTend ends tend's process from the node, so that it can't put anything in order first.

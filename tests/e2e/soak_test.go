@@ -36,7 +36,7 @@ const (
 	soakWithoutPermit = "SOAK_WITHOUT_PERMIT"
 )
 
-// TestSoak: Given three peers under shepherd, 100,000 vectors and a ledger; When random actions follow one another (rollouts, some turned back
+// TestSoak: Given three peers under shepherd, a library of vectors and a ledger; When random actions follow one another (rollouts, some turned back
 // half-way, pods deleted, drained and killed, peers that come and go, a network that is cut), with tend killed at random meanwhile; Then
 // no two pods stop voluntarily at the same time, no acknowledged write is lost, no deleted point returns, and only a cut causes a fence.
 func TestSoak(t *testing.T) {

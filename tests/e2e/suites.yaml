@@ -1,5 +1,7 @@
-# The end-to-end suites: `make test-e2e` runs core, SUITE=scaling,losses others, and SUITE=all all. Each runs on a kind cluster of its
-# own and fits an hour on two cores. `core` runs on every change and fits 15.
+# The end-to-end suites: `make test-e2e` runs core, SUITE=scaling,losses others, and SUITE=all all. `core` runs on every change.
+#
+# The suites of one run share a kind cluster. It is replaced after a suite that fails, or that has `breaksNodes`. Pods stop after
+# 3 seconds instead of the profile's preStopSeconds, except with `defaultPeriods` or FULL=1.
 #
 # `needs` is what a suite needs beyond kind, Qdrant and shepherd, by the names in tests/internal/needs. `make images` pulls the images
 # among them. A test fails if it asks for something that is not listed, and tests/project fails if a workflow does not provide it.
@@ -8,7 +10,7 @@
 # server's audit log. A suite that is `onRequest` runs only where it is named. A render test holds all of them together against the roles that the chart renders.
 suites:
   - name: core
-    subject: the production profile through a rollout, a killed server, evictions and autoscaling, and the vector workload
+    subject: high availability, the PodDisruptionBudget, the HorizontalPodAutoscaler and the vector workload
     tests: [TestCore]
     needs: [metrics-server]
     uses:
@@ -31,8 +33,8 @@ suites:
       - "q-shepherd: watch persistentvolumeclaims"
       - "q-shepherd: watch pods"
   - name: basics
-    subject: settings, keys, policies, a deleted pod, scaling, a lost volume, Helm 4, the quick start
-    tests: [TestInstall, TestLifecycle, TestHelm4, TestQuickStart]
+    subject: settings, keys, policies, Helm 4, the quick start
+    tests: [TestInstall, TestHelm4, TestQuickStart]
     uses: []
   - name: install
     subject: the way from a clone to a tested release with `make install`, the preflight and the plugin
@@ -41,10 +43,14 @@ suites:
     uses: []
   - name: disruptions
     subject: the chart without shepherd while pods and nodes go
+    breaksNodes: true
+    defaultPeriods: true
     tests: [TestDisruptions]
     uses: []
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
+    breaksNodes: true
+    defaultPeriods: true
     tests: [TestShepherdRollouts, TestTemporaryReplicas]
     needs: [qdrant-root]
     uses: []
@@ -56,6 +62,7 @@ suites:
       - "q-shepherd: update apps/statefulsets/scale"
   - name: interruptions
     subject: the leader, the API server and the network fail in the middle of a change
+    breaksNodes: true
     tests: [TestInterruptions]
     uses: []
   - name: partitions
@@ -97,6 +104,7 @@ suites:
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
+    defaultPeriods: true
     tests: [TestProxy, TestTLS, TestManualRestart]
     needs: [nginx]
     uses:
@@ -175,19 +183,28 @@ suites:
       - "q-shepherd: list snapshot.storage.k8s.io/volumesnapshots"
   - name: replacements
     subject: peers that move to new volumes, and nodes that are lost with theirs
+    breaksNodes: true
     tests: [TestReplace, TestLostNodes]
     needs: [csi]
     uses:
       - "q-shepherd: delete persistentvolumeclaims"
       - "q-shepherd: get persistentvolumes"
+  - name: lifecycle
+    subject: the short form of scaling and losses, for the nightly matrix of versions
+    onRequest: true
+    tests: [TestLifecycle]
+    uses: []
   - name: comparison
     subject: what a restart costs, beside the official chart
+    defaultPeriods: true
     onRequest: true
     tests: [TestRestartCost]
     needs: [qdrant-root]
     uses: []
   - name: soak
     subject: random disruptions, one after the other, for as long as you like
+    breaksNodes: true
+    defaultPeriods: true
     onRequest: true
     tests: [TestSoak]
     uses: []

@@ -48,7 +48,7 @@ audit: {enabled: true}
 // presentShepherd replaces the image of an earlier release.
 const presentShepherd = "shepherd: {image: {tag: dev}}"
 
-// TestUpgrades: Given three peers of the previous Qdrant under the first chart with shepherd, 100,000 vectors and a ledger; When the chart
+// TestUpgrades: Given three peers of the previous Qdrant under the first chart with shepherd, a library of vectors and a ledger; When the chart
 // is upgraded, then the server, with a rollback and with a server that exits soon after its start; Then no acknowledged write is lost, and
 // upgrades that would lose data or cannot work are refused.
 func TestUpgrades(t *testing.T) {

@@ -17,15 +17,12 @@ import (
 // filtered, updated and deleted.
 func testVectors(t *testing.T, d *deployment) {
 	const name = "words"
-	count := 10_000
-	if full() {
-		count = 100_000
-	}
+	count := byRun(10_000, 100_000)
 	db := d.connect(t, d.keys["api-key"])
 	words, err := wordvectors.Load(t.Context(), count)
 	require.NoError(t, err)
 
-	testGraph(t, db, wordvectors.Clustered(workload.GraphPoints, workload.GraphDimensions))
+	testGraph(t, db)
 
 	require.NoError(t, workload.Create(t.Context(), db, workload.Collection{Name: name, Dim: wordvectors.Dim}))
 	require.NoError(t, workload.CreatePayloadIndexes(t.Context(), db, name))
@@ -59,9 +56,12 @@ func testVectors(t *testing.T, d *deployment) {
 	require.NoError(t, workload.Drop(t.Context(), db, name))
 }
 
-func testGraph(t *testing.T, db *client.Client, data wordvectors.Data) {
+func testGraph(t *testing.T, db *client.Client) {
 	t.Helper()
 	const name = "graph"
+	least, err := workload.LeastGraphPoints(t.Context(), db, name)
+	require.NoError(t, err)
+	data := wordvectors.Clustered(byRun(least, workload.GraphPoints), workload.GraphDimensions)
 	indexed, err := workload.LoadDefault(t.Context(), db, name, data.Base)
 	require.NoError(t, err)
 	recall, err := workload.MeasureRecall(t.Context(), db, name, data.Base, data.Queries.Vectors[:100], workload.Search{})

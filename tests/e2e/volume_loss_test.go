@@ -25,7 +25,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestShepherdLosses: Given three peers under shepherd, 100,000 vectors and a ledger; When a pod's volume is lost, or an old copy of it is put
+// TestShepherdLosses: Given three peers under shepherd, a library of vectors and a ledger; When a pod's volume is lost, or an old copy of it is put
 // back; Then the pod waits and says for what, founds no second cluster, and heals once that is allowed; what had its only copy there is
 // given up by a person or not at all.
 func TestShepherdLosses(t *testing.T) {

@@ -40,7 +40,7 @@ const (
 // smallLogs keeps the files that each shard allocates in advance from filling a small volume.
 const smallLogs = "wal: {capacityMb: 4}"
 
-// TestVolumes: Given three peers on volumes of a CSI driver, 100,000 vectors and a ledger; When a set of volume snapshots is taken and
+// TestVolumes: Given three peers on volumes of a CSI driver, a library of vectors and a ledger; When a set of volume snapshots is taken and
 // restored beside the cluster, the volumes grow, their claims are lost, and the set is restored in place; Then the copy has what the set
 // promises, never reaches its source, and the source loses nothing.
 func TestVolumes(t *testing.T) {

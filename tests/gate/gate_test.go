@@ -66,7 +66,7 @@ func try(t *testing.T, environ []string, command ...string) (int, string) {
 	c.Dir = root
 	for _, variable := range os.Environ() {
 		switch name, _, _ := strings.Cut(variable, "="); name {
-		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "SHORT", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT":
+		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "FROM", "SHORT", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT":
 		default:
 			c.Env = append(c.Env, variable)
 		}
@@ -178,6 +178,7 @@ func TestSuites(t *testing.T) {
 	for _, suite := range []string{"core", "scaling"} { // the second one also after the first has failed
 		assert.FileExists(t, filepath.Join(results, "e2e-"+suite+".json"))
 		assert.Contains(t, out, "E2E_SUITE is "+suite)
+		assert.Regexp(t, `== suite `+suite+` ended after \d+ s: 2 passed, 2 failed`, out)
 		assert.Regexp(t, `(?m)^ +\d+ +2 +2 +0  e2e-`+suite+`$`, out)
 	}
 }

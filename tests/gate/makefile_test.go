@@ -103,3 +103,10 @@ func TestWhatMakeTestE2ESelects(t *testing.T) {
 		}
 	}
 }
+
+func TestMakeTestE2EContinuesFromASuite(t *testing.T) {
+	t.Parallel()
+	runs := runsOf(t, "test-e2e", "SUITE=core,losses,scaling", "FROM=losses")
+	require.Len(t, runs, 2)
+	assert.Contains(t, runs[0], "/e2e-losses.json ")
+}

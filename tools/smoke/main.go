@@ -120,13 +120,13 @@ func (s smoke) run(ctx context.Context) error {
 	if err := s.search(ctx, client, data); err != nil {
 		return err
 	}
+	if err := s.showNearest(ctx, client, data.Base); err != nil {
+		return err
+	}
 	if !s.standIn { // it builds no graph
 		if err := s.checkGraph(ctx, client); err != nil {
 			return err
 		}
-	}
-	if err := s.showNearest(ctx, client, data.Base); err != nil {
-		return err
 	}
 	s.say("done", "every answer was right; collection %s stays", s.collection)
 	return nil
@@ -215,7 +215,11 @@ func (s smoke) checkGraph(ctx context.Context, client *qdrant.Client) error {
 	if err := workload.Drop(ctx, client, name); err != nil {
 		return err
 	}
-	data := wordvectors.Clustered(workload.GraphPoints, workload.GraphDimensions)
+	points, err := workload.LeastGraphPoints(ctx, client, name)
+	if err != nil {
+		return err
+	}
+	data := wordvectors.Clustered(points, workload.GraphDimensions)
 	indexed, err := workload.LoadDefault(ctx, client, name, data.Base)
 	if err != nil {
 		return err

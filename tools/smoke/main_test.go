@@ -17,7 +17,7 @@ import (
 // patience is the time that one call may take, on a machine that is busy with other things too.
 const patience = "30m"
 
-// neighboursOfKing is a line of the table at the end.
+// neighboursOfKing is a line of the table of neighbours.
 const neighboursOfKing = `(?m)^  king +prince 0\.\d\d +queen 0\.\d\d`
 
 func TestWrongCalls(t *testing.T) {
@@ -41,6 +41,7 @@ func TestSmoke(t *testing.T) {
 	t.Setenv("QDRANT_API_KEY", "")
 	cluster := qdrantprocess.Start(t, 3, qdrantprocess.Options{APIKey: "sesame", Env: []string{
 		"QDRANT__STORAGE__OPTIMIZERS__INDEXING_THRESHOLD_KB=4000", "QDRANT__STORAGE__OPTIMIZERS__DEFAULT_SEGMENT_NUMBER=1", // for a graph in three shards
+		"QDRANT__STORAGE__HNSW_INDEX__FULL_SCAN_THRESHOLD_KB=1000",
 	}})
 	server := cluster.Servers[0]
 	keyFile := filepath.Join(t.TempDir(), "key")
@@ -55,7 +56,7 @@ func TestSmoke(t *testing.T) {
 		assert.Contains(t, out.String(), "a cluster of 3 peers")
 		assert.Contains(t, out.String(), "3 shards, 2 replicas each")
 		assert.Contains(t, out.String(), "2000 English words")
-		assert.Contains(t, out.String(), "of 20000 synthetic vectors")
+		assert.Regexp(t, `(?s)nearest to.*of 5000 synthetic vectors`, out.String(), "the neighbours come before the graph")
 		assert.Contains(t, out.String(), "every answer was right")
 		assert.Regexp(t, neighboursOfKing, out.String())
 	}

@@ -2,6 +2,7 @@
 // repository.
 //
 //	suites names           print the names of the suites of SUITE=all, one on a line
+//	suites select A,B FROM print these suites, or "all", beginning with FROM unless it is empty
 //	suites pattern NAME    print the pattern of `go test -run` for the tests of a suite
 //	suites check           fail if a test is in no suite, or if the list names a test that does not exist
 package main
@@ -31,6 +32,9 @@ func run(args []string) (string, error) {
 	switch {
 	case len(args) == 1 && args[0] == "names":
 		return strings.Join(file.Names(), "\n") + "\n", nil
+	case len(args) == 3 && args[0] == "select":
+		names, err := file.Select(strings.Split(args[1], ","), args[2])
+		return strings.Join(names, "\n") + "\n", err
 	case len(args) == 2 && args[0] == "pattern":
 		suite, err := file.Suite(args[1])
 		if err != nil {
@@ -44,5 +48,5 @@ func run(args []string) (string, error) {
 		}
 		return "", file.Check(tests)
 	}
-	return "", fmt.Errorf("usage: suites names | suites pattern NAME | suites check")
+	return "", fmt.Errorf("usage: suites names | suites select A,B FROM | suites pattern NAME | suites check")
 }

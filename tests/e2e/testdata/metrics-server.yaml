@@ -58,7 +58,7 @@ spec:
         - name: metrics-server
           image: registry.k8s.io/metrics-server/metrics-server:v0.9.0
           imagePullPolicy: IfNotPresent
-          args: [--cert-dir=/tmp, --secure-port=10250, --kubelet-preferred-address-types=InternalIP, --kubelet-insecure-tls, --metric-resolution=15s]
+          args: [--cert-dir=/tmp, --secure-port=10250, --kubelet-preferred-address-types=InternalIP, --kubelet-insecure-tls, --metric-resolution=10s, --kubelet-request-timeout=9s]
           ports:
             - {name: https, containerPort: 10250}
           readinessProbe:

@@ -46,6 +46,11 @@ type Options struct {
 	Images []string
 	// ProbeImage is the image of probe pods. It has bash and coreutils. Empty means images.Qdrant().
 	ProbeImage string
+	// Shared is the directory of a kind cluster that several runs use in turn, and that has the name of the directory. The
+	// run that finds none creates it. Whoever names the directory deletes the cluster after the last run.
+	Shared string
+	// ShortPeriods makes the kubelets and the HorizontalPodAutoscaler of a new cluster reconcile more often.
+	ShortPeriods bool
 	// Log receives the messages. nil means slog.Default().
 	Log *slog.Logger
 }
@@ -119,18 +124,35 @@ func Start(ctx context.Context, options Options) (*Cluster, error) {
 	return c, nil
 }
 
-// create makes a kind cluster.
+// place returns the name and the directory of the kind cluster.
+func (o Options) place() (name, directory string, err error) {
+	if o.Shared != "" {
+		return filepath.Base(o.Shared), o.Shared, os.MkdirAll(o.Shared, 0o700)
+	}
+	suffix := make([]byte, 3)
+	_, _ = rand.Read(suffix) // never fails
+	name = "qdrant-e2e-" + hex.EncodeToString(suffix)
+	directory, err = Directory(name)
+	return name, directory, err
+}
+
+// shortPeriods are patches for kubeadm. By default, a mounted Secret follows after a minute, and the
+// HorizontalPodAutoscaler after 15 seconds.
+var shortPeriods = []string{
+	"kind: KubeletConfiguration\nsyncFrequency: 10s",
+	"kind: ClusterConfiguration\ncontrollerManager: {extraArgs: [{name: horizontal-pod-autoscaler-sync-period, value: 5s}]}",
+}
+
+// create makes a kind cluster, unless an earlier run has left the shared one.
 func (c *Cluster) create(ctx context.Context, options Options) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	suffix := make([]byte, 3)
-	_, _ = rand.Read(suffix) // never fails
-	c.Name, c.Kept = "qdrant-e2e-"+hex.EncodeToString(suffix), Keep()
-	dir, err := Directory(c.Name)
+	name, dir, err := options.place()
 	if err != nil {
 		return err
 	}
+	c.Name, c.Kept = name, Keep()
 	c.Kubeconfig = filepath.Join(dir, "kubeconfig")
 	c.provider = kind.NewProvider(kind.ProviderWithDocker(), kind.ProviderWithLogger(logger{c.log}))
 	if c.Kept {
@@ -138,12 +160,18 @@ func (c *Cluster) create(ctx context.Context, options Options) error {
 	} else {
 		register(c)
 	}
+	if _, err := os.Stat(c.Kubeconfig); err == nil {
+		return nil
+	}
 
 	controlPlane, err := audited(dir)
 	if err != nil {
 		return err
 	}
 	config := &v1alpha4.Cluster{Nodes: []v1alpha4.Node{controlPlane}}
+	if options.ShortPeriods {
+		config.KubeadmConfigPatches = shortPeriods
+	}
 	for range options.Workers {
 		config.Nodes = append(config.Nodes, v1alpha4.Node{Role: v1alpha4.WorkerRole})
 	}

@@ -19,7 +19,7 @@ import (
 // Path is the path of the file from the root of the repository.
 const Path = "tests/e2e/suites.yaml"
 
-// Suite is a set of tests that run on a separate cluster.
+// Suite is a set of tests that run together.
 type Suite struct {
 	Name    string `yaml:"name"`
 	Subject string `yaml:"subject"`
@@ -27,6 +27,10 @@ type Suite struct {
 	Tests []string `yaml:"tests"`
 	// OnRequest keeps the suite out of the list of names.
 	OnRequest bool `yaml:"onRequest"`
+	// BreaksNodes is true if the tests stop or cut off nodes or the control plane, so that the next suite needs a new cluster.
+	BreaksNodes bool `yaml:"breaksNodes"`
+	// DefaultPeriods is true if the tests need pods that stop as slowly as those of users.
+	DefaultPeriods bool `yaml:"defaultPeriods"`
 	// Needs names what the tests need beyond kind, Qdrant and shepherd; see tests/internal/needs.
 	Needs []string `yaml:"needs"`
 	// Uses lists permissions, as "account: verb group/resource". The suite fails unless each of them was used.
@@ -70,6 +74,29 @@ func (f File) names(onRequest bool) []string {
 		}
 	}
 	return names
+}
+
+// Select returns the suites to run: the asked ones, with "all" replaced by Names, beginning with from unless that is empty.
+func (f File) Select(asked []string, from string) ([]string, error) {
+	var names []string
+	for _, name := range asked {
+		if name == "all" {
+			names = append(names, f.Names()...)
+			continue
+		}
+		if _, err := f.Suite(name); err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	if from == "" {
+		return names, nil
+	}
+	at := slices.Index(names, from)
+	if at < 0 {
+		return nil, fmt.Errorf("cannot continue from suite %q; set FROM to one of SUITE: %s", from, strings.Join(names, ", "))
+	}
+	return names[at:], nil
 }
 
 // Suite returns the suite with the given name.

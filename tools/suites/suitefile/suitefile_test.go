@@ -2,6 +2,7 @@ package suitefile
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -122,4 +123,24 @@ func TestTheList(t *testing.T) {
 	assert.NotContains(t, tests, "TestMain")
 	require.NoError(t, file.Check(tests))
 	assert.Equal(t, "core", file.Suites[0].Name, "the suite of every change comes first")
+}
+
+func TestSelect(t *testing.T) {
+	t.Parallel()
+	file := File{Suites: []Suite{{Name: "a"}, {Name: "b"}, {Name: "rare", OnRequest: true}, {Name: "c"}}}
+	for _, test := range []struct{ asked, from, want, err string }{
+		{asked: "all", want: "a b c"},
+		{asked: "all rare", from: "b", want: "b c rare"},
+		{asked: "c a", want: "c a"},
+		{asked: "a", from: "b", err: `cannot continue from suite "b"`},
+		{asked: "a d", err: `there is no suite "d"`},
+	} {
+		names, err := file.Select(strings.Fields(test.asked), test.from)
+		if test.err != "" {
+			assert.ErrorContains(t, err, test.err)
+			continue
+		}
+		require.NoError(t, err)
+		assert.Equal(t, strings.Fields(test.want), names)
+	}
 }

@@ -28,7 +28,7 @@ type Loader struct {
 	loaded []string
 }
 
-// Load copies the images onto the workers. It skips what an earlier call has copied.
+// Load copies the images onto the workers. It skips what they have already.
 func (l *Loader) Load(ctx context.Context, provider *cluster.Provider, clusterName string, images ...string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -37,7 +37,7 @@ func (l *Loader) Load(ctx context.Context, provider *cluster.Provider, clusterNa
 		return fmt.Errorf("listing the nodes of kind cluster %s: %w", clusterName, err)
 	}
 	for _, image := range images {
-		if slices.Contains(l.loaded, image) {
+		if slices.Contains(l.loaded, image) || allHave(ctx, onto, image) {
 			continue
 		}
 		if err := load(ctx, onto, image); err != nil {
@@ -46,6 +46,21 @@ func (l *Loader) Load(ctx context.Context, provider *cluster.Provider, clusterNa
 		l.loaded = append(l.loaded, image)
 	}
 	return nil
+}
+
+// allHave reports whether every node has the very image that the engine has under that name.
+func allHave(ctx context.Context, all []nodes.Node, image string) bool {
+	wanted, err := exec.CommandContext(ctx, "docker", "image", "inspect", "--format", "{{.Id}}", image).Output()
+	if err != nil {
+		return false
+	}
+	for _, node := range all {
+		id, err := nodeutils.ImageID(node, image)
+		if err != nil || id != strings.TrimSpace(string(wanted)) {
+			return false
+		}
+	}
+	return true
 }
 
 // workers leaves out the control plane, which is tainted, unless it is the only node.
