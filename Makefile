@@ -14,6 +14,17 @@ ifeq ($(origin GOTOOLCHAIN),undefined)
 export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 endif
 
+# All Go code is compiled with the same settings, so that tools, tests, the image and other clones share the build cache.
+# With -trimpath its keys do not depend on the directory, and without DWARF the compiler is faster. Only the race detector
+# needs cgo. Linker flags can differ. internal/dev/repository has the same flags, for the programs that run the compiler.
+COMPILER_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(strip $(COMPILER_FLAGS) $(filter-out $(COMPILER_FLAGS),$(shell GOTOOLCHAIN=local go env GOFLAGS 2>/dev/null)))
+export CGO_ENABLED := 0
+
+# Tools are built and installed here, once for all clones. bin/ has copies of them.
+XDG_CACHE_HOME ?=
+export TOOLS_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/qdrant-shepherd/tools
+
 # Every tool is built from a Go module at a fixed version, which Go's checksum database verifies. go.mod lists most
 # tools and their versions.
 version_of = $(shell awk '$$1 == "$(1)" && $$2 ~ /^v/ {print $$2; exit}' go.mod)
@@ -24,7 +35,7 @@ GOLANGCI_LINT_VERSION := v2.15.0
 ACTIONLINT_VERSION := v1.7.12
 # A snapshot of Go's vulnerability database. It is a Go module, so that a scan needs no server.
 VULNDB_VERSION := v0.0.0-20261105234957-e22db6528018
-VULNDB := $(BIN)/vulndb-$(VULNDB_VERSION)
+VULNDB := $(TOOLS_CACHE)/vulndb-$(VULNDB_VERSION)
 # The Kubernetes version that `helm template` and `helm lint` assume.
 KUBERNETES_VERSION := 1.37
 
@@ -45,6 +56,7 @@ FULL ?=
 KEEP ?=
 OCI_REGISTRY ?=
 ARGS ?=
+QDRANT_BIN ?=
 # The image in values-kind.yaml and in the tests. It is in no registry.
 SHEPHERD_IMAGE := docker.io/library/qdrant-shepherd:dev
 export FULL KEEP
@@ -57,12 +69,14 @@ SUMMARY ?= go run ./tools/summary
 # With a pattern, some packages of a target may have no matching test.
 TOGETHER = $(if $(filter .,$(RUN)),,-together)
 comma := ,
+space := $(subst x,,x x)
+count := -count=1
 
 # $(call gotest,NAME,FLAGS AND PACKAGES,ENVIRONMENT) is one test run. It always succeeds; the summary reports failures.
 # `make lint` runs vet, which here would analyse every dependency again.
 define gotest
 mkdir -p $(RESULTS); rm -f $(RESULTS)/$(1).json $(RESULTS)/$(1).exit; code=0; \
-$(3) gotestsum --format $(or $(GOTESTSUM_FORMAT),pkgname-and-test-fails) --hide-summary=skipped --jsonfile $(RESULTS)/$(1).json -- -count=1 -vet=off $(2) || code=$$?; \
+$(3) gotestsum --format $(or $(GOTESTSUM_FORMAT),pkgname-and-test-fails) --hide-summary=skipped --jsonfile $(RESULTS)/$(1).json -- $(count) -vet=off $(2) || code=$$?; \
 echo $$code >$(RESULTS)/$(1).exit
 endef
 
@@ -113,8 +127,7 @@ golden: ## Update the rendered manifests in tests/render/testdata. Review the di
 	go test ./tests/render -run Golden -update || git diff --stat -- tests/render/testdata
 
 lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION) $(BIN)/.actionlint-$(ACTIONLINT_VERSION) $(VULNDB)/index/db.json ## Check Go, its modules, the chart, the scripts and the workflows.
-	golangci-lint run ./...
-	cd client && GOWORK=off golangci-lint run --config ../.golangci.yml ./...
+	golangci-lint run ./... ./client/...
 	go run ./tools/plain
 	# Only gofmt here: a linter would type-check all of Kubernetes.
 	test -z "$$(gofmt -l tools/kubernetes tools/certmanager)"
@@ -125,7 +138,7 @@ lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION
 	helm lint --strict --quiet --kube-version $(KUBERNETES_VERSION) charts/qdrant -f values/values-prod.yaml -f values/values-kind.yaml
 	go run ./tools/suites check
 	# The golden files contain the chart's scripts, except the start script without shepherd.
-	helm template q charts/qdrant --kube-version $(KUBERNETES_VERSION) --set shepherd.enabled=false,guard.enabled=false | go run ./tools/shell - scripts/*.sh .ci/run compose/*.yaml tests/render/testdata/*.yaml
+	helm template q charts/qdrant --kube-version $(KUBERNETES_VERSION) --set shepherd.enabled=false,guard.enabled=false | go run ./tools/shell - scripts/*.sh .ci/run tests/internal/release/launcher/helm compose/*.yaml tests/render/testdata/*.yaml
 	actionlint .github/workflows/*.yaml
 
 vulncheck: $(VULNDB)/index/db.json ## Fail if the binaries or the client call code with a known vulnerability. (`make lint` checks module versions only.)
@@ -134,7 +147,6 @@ vulncheck: $(VULNDB)/index/db.json ## Fail if the binaries or the client call co
 verify: ## Fail if a generated file is out of date.
 	go run ./tools/gen -check
 	scripts/tidy.sh -diff
-	go mod verify >/dev/null
 
 image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEPHERD_IMAGE) if Docker is running.
 	mkdir -p dist
@@ -167,13 +179,14 @@ release-artifacts: preflight-tar $(BIN)/.helm-$(HELM_VERSION) ## Build the archi
 
 release-programs: ## Install cosign, syft and trivy into bin/. Needs micromamba or conda.
 	# conda-forge has no cosign that can verify entries of Rekor v2.
-	GOBIN=$(BIN) go install -ldflags "-s -w" github.com/sigstore/cosign/v3/cmd/cosign@v3.0.6
+	$(call fetch,github.com/sigstore/cosign/v3/cmd/cosign,v3.0.6)
 	scripts/programs.sh $(BIN) syft=1.44.0 trivy=0.70.0
 
 verify-release: $(BIN)/.helm-$(HELM_VERSION) ## Verify the signatures and SBOMs of VERSION in OCI_REGISTRY, with COSIGN_PUBLIC_KEY or COSIGN_IDENTITY.
 	@scripts/verify-release.sh "$(OCI_REGISTRY)" "$(VERSION)"
 
-scan: $(BIN)/.helm-$(HELM_VERSION) vulncheck ## Run vulncheck, and scan the objects of every profile with trivy.
+scan: $(BIN)/.helm-$(HELM_VERSION) vulncheck ## Run vulncheck, verify the module cache, and scan the objects of every profile with trivy.
+	go mod verify
 	scripts/scan.sh config
 
 scan-images: $(BIN)/.helm-$(HELM_VERSION) ## Scan the images of shepherd, vector, Qdrant and nginx with trivy, which downloads its database.
@@ -187,8 +200,10 @@ registry-login: ## Log in to OCI_REGISTRY with the environment variables REGISTR
 
 ##@ Test
 
-.PHONY: test test-short test-all test-unit test-render test-controlplane test-compose test-e2e
-TESTS_OF_GO := test render controlplane $(if $(PACKAGES),,envtest)
+.PHONY: test test-short test-servers test-all test-unit test-render test-controlplane test-compose test-e2e
+# TestEnvtest links all of Kubernetes once more.
+envtest := $(if $(PACKAGES)$(SHORT),,envtest)
+TESTS_OF_GO := test render controlplane $(envtest)
 gotestsum := $(BIN)/.gotestsum-$(GOTESTSUM_VERSION)
 helm := $(BIN)/.helm-$(HELM_VERSION)
 
@@ -200,22 +215,44 @@ SLOW := ./tests/gate ./tests/publish ./internal/dev/bench ./tools/bench ./tools/
   ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
-# Prints the packages whose code or tests start a goroutine.
-concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(SLOW) $(WITHOUT_RACE))) | \
+# Prints the packages of the product whose code or tests start a goroutine.
+NOT_PRODUCT := ./tests/... ./tools/... ./docs/... ./internal/dev/... ./internal/testutil/...
+concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(NOT_PRODUCT) $(WITHOUT_RACE))) | \
   while read -r package directory; do if grep -qE '^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc)\(' "$$directory"/*.go; then echo "$$package"; fi; done
+# Go's test cache skips the packages that an edit cannot affect. It does not know the server, and CI runs what it reports.
+test-short: count := $(if $(filter true,$(CI))$(QDRANT_BIN),-count=1)
 # One run of `go test`. With the race detector, the concurrent packages have a second one to themselves.
 test-short: $(gotestsum)
 	@echo "compiling and testing; the first time takes several minutes"; \
 	raced="$(if $(race),$(or $(PACKAGES),$$($(concurrent))))"; packages="$(or $(PACKAGES),$$($(call except,$(SLOW) $$raced)))"; \
 	$(call gotest,test,-short -timeout 20m $$packages,); \
 	$(if $(race),$(call gotest,race,-race -short -timeout 20m $$raced,CGO_ENABLED=1);) \
-	$(SUMMARY) -note "deeper layers: make test-all (Go only), make test-compose and make test-e2e (Docker)" $(RESULTS)/test.json $(if $(race),$(RESULTS)/race.json)
+	$(SUMMARY) -note "deeper layers: make test-all (Go only), make test-servers, make test-compose and make test-e2e (Docker)" $(RESULTS)/test.json $(if $(race),$(RESULTS)/race.json)
 
-test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go. The first time compiles Kubernetes.
+# The tests on real servers that every change must pass, as PACKAGE:TEST.
+ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
+  ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
+  ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
+  ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \
+  ./tests/internal/ledger:TestAReplicaThatMissedWritesIsReported ./tests/internal/ledger:TestNothingIsLostWhenOneOfTwoReplicasIsKilled
+# $(call essential,1) are their packages, and $(call essential,2) their names.
+essential = $(sort $(foreach test,$(ESSENTIAL),$(word $(1),$(subst :, ,$(test)))))
+server_tests = $(if $(named),-run '$(RUN)',-short -run '^($(subst $(space),|,$(call essential,2)))$$')
+test-servers: $(gotestsum) $(if $(QDRANT_BIN),,qdrant-binary) ## Run the essential tests on real servers, or all tests of PACKAGES=./tests/backup with them (RUN=pattern). Needs QDRANT_BIN or Docker, and make programs.
+	@$(call gotest,servers,-p 4 -timeout 60m $(server_tests) $(or $(PACKAGES),$(call essential,1)),QDRANT_BIN="$(or $(QDRANT_BIN),$(BIN)/qdrant)"); \
+	$(SUMMARY) $(RESULTS)/servers.json
+
+# With PACKAGES it is one run, whose tag leaves out no test.
+test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go, and with QDRANT_BIN all on real servers. The first time compiles Kubernetes.
+ifeq ($(PACKAGES),)
 	@failed=0; rm -f $(foreach name,$(TESTS_OF_GO),$(RESULTS)/$(name).json $(RESULTS)/$(name).exit); \
 	for suite in unit render controlplane; do $(MAKE) --no-print-directory test-$$suite SUMMARY=: || failed=1; done; \
 	go run ./tools/summary -note "deeper layers: make test-compose and make test-e2e (Docker)" $(TOGETHER) $(TESTS_OF_GO:%=$(RESULTS)/%.json) || failed=1; \
 	exit $$failed
+else
+	@$(call gotest,test,$(race) -tags controlplane -timeout 60m -run '$(RUN)' $(PACKAGES),$(if $(race),CGO_ENABLED=1)); \
+	$(SUMMARY) $(RESULTS)/test.json
+endif
 
 test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pattern, RACE=1, QDRANT_BIN=/path/to/qdrant to include the tests on real servers).
 	@packages="$(or $(PACKAGES),$$($(call except,$(WITHOUT_RACE) ./internal/dev/local/helm ./internal/dev/local/up)))"; \
@@ -230,18 +267,19 @@ test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pa
 WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
   ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/...
+# The tag is for tests/internal/release.
 test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tests that never use the race detector: of the chart, the documents and shepherd's plans (RUN=pattern).
-	@$(call gotest,render,-timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \
+	@$(call gotest,render,-tags e2e -timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \
 	$(SUMMARY) $(RESULTS)/render.json
 
 # The nested module is compiled as internal/dev/local/controlplane does it; otherwise all of Kubernetes would be compiled
 # again.
 test-controlplane: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Test the chart with a real Kubernetes control plane, without Docker (RUN=pattern; SHORT=1 leaves out the slow tests and tests/up).
-	@$(if $(PACKAGES),,assets=$$(go run ./tools/localkube); \
-	(cd tools/kubernetes && export KUBEBUILDER_ASSETS=$$assets GOWORK=off && $(call gotest,envtest,-timeout 60m -run '$(RUN)' .,)) & envtest=$$!;) \
+	@$(if $(PACKAGES),,assets=$$(go run ./tools/localkube);) \
+	$(if $(envtest),(cd tools/kubernetes && export KUBEBUILDER_ASSETS=$$assets GOWORK=off && $(call gotest,envtest,-timeout 60m -run '$(RUN)' .,)) & envtest=$$!;) \
 	$(call gotest,controlplane,-tags controlplane -ldflags=-w -p 4 -parallel 12 $(if $(SHORT),-short -timeout 20m,-timeout 60m) -run '$(RUN)' $(or $(PACKAGES),./internal/dev/local/... ./tests/controlplane/... $(if $(SHORT),,./tests/up/...)),); \
-	$(if $(PACKAGES),,wait $$envtest;) \
-	$(SUMMARY) $(TOGETHER) $(RESULTS)/controlplane.json $(if $(PACKAGES),,$(RESULTS)/envtest.json)
+	$(if $(envtest),wait $$envtest;) \
+	$(SUMMARY) $(TOGETHER) $(RESULTS)/controlplane.json $(envtest:%=$(RESULTS)/%.json)
 
 .PHONY: random-values
 random-values: $(gotestsum) ## Render RANDOM_VALUES random values (10,000 by default), and ask a real API server for the result.
@@ -249,8 +287,8 @@ random-values: $(gotestsum) ## Render RANDOM_VALUES random values (10,000 by def
 	$(call gotest,random-values,-tags controlplane -ldflags=-w -timeout 180m -run '^TestTheAPIServerTakesWhatTheSchemaLetsThrough$$' ./tests/controlplane/...,); \
 	$(SUMMARY) $(RESULTS)/random-values.json
 
-test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern). Needs Docker.
-	@$(call gotest,compose,-tags compose -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... ./tests/alerts/...),); \
+test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern; SHORT=1 leaves out the alerts). Needs Docker.
+	@$(call gotest,compose,-tags compose -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... $(if $(SHORT),,./tests/alerts/...)),); \
 	$(SUMMARY) $(RESULTS)/compose.json
 
 # One test run for each suite, with its name in E2E_SUITE. With RUN or PACKAGES there is one run, named SUITE or "all".
@@ -322,8 +360,8 @@ fuzz: ## Run each fuzz target for FUZZTIME.
 images: preflight-docker ## Pull the images for the compose and e2e suites, or for those of SUITE. Needs Docker.
 	scripts/images.sh $(or $(asked),--compose all)
 
-programs: ## Install the missing programs of the tests of backups and of the proxy into bin/. Needs micromamba or conda, and npm for Azurite.
-	scripts/programs.sh $(BIN)
+programs: ## Install the missing programs of the tests of backups and of the proxy into bin/. Needs micromamba or conda, and npm for Azurite (SHORT=1 leaves it and the browser out).
+	SHORT=$(SHORT) scripts/programs.sh $(BIN)
 
 qdrant-binary: preflight-linux preflight-docker ## Copy the server from its image to bin/qdrant, for QDRANT_BIN. Needs Docker.
 	scripts/qdrant-binary.sh $(BIN)/qdrant
@@ -338,14 +376,19 @@ e2e-matrix: ## Write the names of the e2e suites as an output of a GitHub workfl
 preflight-%:
 	@scripts/preflight.sh $*
 
-# Compile all Go code with the same settings, so that tools, tests and `go run` share the build cache. Therefore neither
-# -trimpath nor cgo (which only the race detector needs) is used. Linker flags can differ.
-export CGO_ENABLED := 0
-
-# $(call build,FILE,PACKAGE,LINKER FLAGS) builds a tool and reports the time.
+# $(call build,FILE,PACKAGE,LINKER FLAGS) builds a tool in the cache, where Go leaves one that is up to date alone, and
+# copies it into the clone.
 define build
-@echo "building $(notdir $(1)); the first time takes several minutes"; began=$$SECONDS; mkdir -p $(BIN); \
-go build -ldflags "-s -w $(3)" -o $(1) $(2); echo "built $(notdir $(1)) in $$((SECONDS - began)) s"
+@echo "building $(notdir $(1)); the first time takes several minutes"; began=$$SECONDS; mkdir -p $(BIN) $(dir $(1)); \
+go build -buildvcs=false -ldflags "-s -w $(3)" -o "$(TOOLS_CACHE)/$(notdir $(1))" $(2); \
+install "$(TOOLS_CACHE)/$(notdir $(1))" $(1); echo "built $(notdir $(1)) in $$((SECONDS - began)) s"
+endef
+
+# $(call fetch,PACKAGE,VERSION) does the same for a tool that go.mod does not list.
+define fetch
+@echo "building $(notdir $(1)); the first time takes several minutes"; mkdir -p $(BIN); \
+GOBIN="$(TOOLS_CACHE)" go install -ldflags "-s -w" $(1)@$(2); \
+install "$(TOOLS_CACHE)/$(notdir $(1))" $(BIN)
 endef
 
 minor := $(lastword $(subst ., ,$(KUBERNETES_VERSION)))
@@ -364,13 +407,13 @@ $(BIN)/.gotestsum-$(GOTESTSUM_VERSION):
 	@touch $@
 
 $(BIN)/.actionlint-$(ACTIONLINT_VERSION):
-	GOBIN=$(BIN) go install -ldflags "-s -w" github.com/rhysd/actionlint/cmd/actionlint@$(ACTIONLINT_VERSION)
-	touch $@
+	$(call fetch,github.com/rhysd/actionlint/cmd/actionlint,$(ACTIONLINT_VERSION))
+	@touch $@
 
 # The module contains one file for each vulnerability. govulncheck needs an index of modules to read them.
 $(VULNDB)/index/db.json:
-	rm -rf $(BIN)/vulndb-*
-	GOBIN=$(BIN) go install -ldflags "-s -w" golang.org/x/vulndb/cmd/indexdb@$(VULNDB_VERSION)
+	$(call fetch,golang.org/x/vulndb/cmd/indexdb,$(VULNDB_VERSION))
+	rm -rf "$(TOOLS_CACHE)"/vulndb-*
 	indexdb -vulns "$$(go mod download -json golang.org/x/vulndb@$(VULNDB_VERSION) | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')/data/osv" -out $(VULNDB)
 
 # Its version is in go.mod, so it is rebuilt when that changes.
@@ -384,6 +427,9 @@ $(BIN)/helm4: go.mod
 
 # It has many dependencies and only `make lint` needs it, so it is not a tool of go.mod.
 $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION):
-	@echo "building golangci-lint; the first time takes several minutes"
-	GOBIN=$(BIN) go install -ldflags "-s -w" github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT_VERSION)
+	$(call fetch,github.com/golangci/golangci-lint/v2/cmd/golangci-lint,$(GOLANGCI_LINT_VERSION))
 	@touch $@
+
+# For .ci/run.
+$(BIN)/summary:
+	go build -o $@ ./tools/summary

@@ -31,18 +31,15 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    env:
-      # Include the tests on real servers.
-      QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         # go.mod requires an earlier commit of client/.
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
-      - run: make qdrant-binary
-      - run: make programs
+      - run: make programs SHORT=1
       - run: make test
+      - run: make test-servers
       - run: make test-controlplane SHORT=1
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

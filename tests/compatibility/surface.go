@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
 // surface lists the names that programs depend on in a source tree, sorted, each with its kind in front.
@@ -109,6 +111,7 @@ func build(t *testing.T, tree, main string) string {
 // run returns the standard output of a program that must succeed.
 func run(t *testing.T, directory, program string, args ...string) string {
 	t.Helper()
+	require.NoError(t, repository.TrackSources())
 	var complaints strings.Builder
 	command := exec.CommandContext(t.Context(), program, args...)
 	command.Dir, command.Stderr = directory, &complaints

@@ -23,6 +23,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/randomvalues"
 )
@@ -32,6 +33,9 @@ func renders(t *testing.T) int {
 	t.Helper()
 	text, given := os.LookupEnv("RANDOM_VALUES")
 	if !given || text == "" {
+		if testing.Short() {
+			return 20
+		}
 		return 200
 	}
 	number, err := strconv.Atoi(text)
@@ -70,6 +74,7 @@ func TestTheAPIServerTakesWhatTheSchemaLetsThrough(t *testing.T) {
 // TestAMissingRuleOfTheSchemaIsFound: Given a schema without one of its rules; When random values are rendered; Then the API server refuses
 // one of them soon.
 func TestAMissingRuleOfTheSchemaIsFound(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	for name, rule := range map[string]struct {
 		path    []string

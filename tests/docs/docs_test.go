@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
 // root is the repository.
@@ -22,6 +24,7 @@ const github = "https://github.com/qdrant-shepherd/shepherd/"
 // documents are all Markdown files of the repository, by path.
 func documents(t *testing.T) map[string]document {
 	t.Helper()
+	require.NoError(t, repository.TrackSources())
 	command := exec.CommandContext(t.Context(), "git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "*.md")
 	command.Dir = root
 	out, err := command.Output()

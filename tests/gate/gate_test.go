@@ -71,6 +71,7 @@ func try(t *testing.T, environ []string, command ...string) (int, string) {
 			c.Env = append(c.Env, variable)
 		}
 	}
+	c.Env = append(c.Env, "QDRANT_BIN=/nowhere") // no package of these tests starts a server
 	c.Env = append(c.Env, environ...)
 	// A recipe that was ended may leave a child with the pipe.
 	c.WaitDelay = 10 * time.Second
@@ -94,31 +95,21 @@ func failures(out string) string {
 }
 
 func TestTargets(t *testing.T) {
-	for _, target := range []struct {
-		name   string
-		passed string // of three tests, in each run of gotestsum
-		runs   int
-	}{
-		{"test-unit", "3 passed", 1},
-		{"test-compose", "3 passed", 1},
-		{"test-e2e", "3 passed", 1},
-		{"test-short", "3 passed", 1},
-		{"test", "9 passed", 3}, // with PACKAGES it is test-all
-	} {
-		t.Run(target.name, func(t *testing.T) {
+	for _, target := range []string{"test-unit", "test-compose", "test-e2e", "test-short", "test-servers", "test"} {
+		t.Run(target, func(t *testing.T) {
 			t.Run("well", func(t *testing.T) { // the first one also builds gotestsum, if nobody has
-				code, out := try(t, nil, "make", target.name, "RESULTS="+t.TempDir(), "PACKAGES="+broken+"passes")
+				code, out := try(t, nil, "make", target, "RESULTS="+t.TempDir(), "PACKAGES="+broken+"passes")
 				assert.Equal(t, 0, code, out)
 				assert.Empty(t, failures(out))
-				assert.Contains(t, out, "\n"+target.passed+", 0 failed, 0 skipped\n")
+				assert.Contains(t, out, "\n3 passed, 0 failed, 0 skipped\n")
 			})
-			for packages, says := range trials(target.name == "test-unit") {
+			for packages, says := range trials(target == "test-unit") {
 				t.Run(name(packages), func(t *testing.T) {
 					t.Parallel()
-					code, out := try(t, nil, "make", target.name, "RESULTS="+t.TempDir(), "PACKAGES="+packages)
+					code, out := try(t, nil, "make", target, "RESULTS="+t.TempDir(), "PACKAGES="+packages)
 					assert.NotZero(t, code, out)
 					for _, say := range says {
-						assert.Equal(t, target.runs, strings.Count(failures(out), say), "%s\n%s", say, out)
+						assert.Equal(t, 1, strings.Count(failures(out), say), "%s\n%s", say, out)
 					}
 				})
 			}
@@ -193,11 +184,11 @@ func TestCIRun(t *testing.T) {
 	}
 	t.Run("well", func(t *testing.T) {
 		t.Parallel()
-		code, out := run(t, lab, broken+"passes", "test", "controlplane", "compose", "e2e")
+		code, out := run(t, lab, broken+"passes", "test", "servers", "controlplane", "compose", "e2e")
 		assert.Equal(t, 0, code, out)
 		assert.Empty(t, failures(out))
 		assert.Regexp(t, `(?m)^\d+ passed, 0 failed, 0 skipped\n\z`, out)
-		for _, line := range []string{`test`, `compose`, `e2e`, `3 +0 +0  test`, `3 +0 +0  controlplane`, `3 +0 +0  compose`, `3 +0 +0  e2e-core`} {
+		for _, line := range []string{`test`, `compose`, `e2e`, `3 +0 +0  test`, `3 +0 +0  race`, `3 +0 +0  servers`, `3 +0 +0  controlplane`, `3 +0 +0  compose`, `3 +0 +0  e2e-core`} {
 			assert.Regexp(t, `(?m)^ +\d+ +`+line+`$`, out)
 		}
 		assert.Contains(t, out, "the slowest tests, in seconds\n")
@@ -213,7 +204,7 @@ func TestCIRun(t *testing.T) {
 			assert.Regexp(t, `(?m)^\d+ passed, [1-9]\d* failed, 0 skipped\n\z`, out)
 		})
 	}
-	for _, section := range []string{"test", "controlplane", "e2e"} {
+	for _, section := range []string{"test", "servers", "controlplane", "e2e"} {
 		t.Run("a_failure_in_"+section, func(t *testing.T) {
 			t.Parallel()
 			code, out := run(t, noLab, broken+"parent", section)
@@ -308,7 +299,7 @@ ps*qdrant-test-*) echo old-stack young-stack;;
 inspect*young*|inspect*killed*|inspect*running*) date --utc +%FT%TZ;;
 inspect*) echo 2026-01-02T03:04:05.678901234Z;;
 *dangling=true*title=shepherd*) echo 0123abcd;;
-*"image ls"*) printf 'qdrant-shepherd:dev\nqdrant-shepherd:old\nqdrant-shepherd:<none>\n';;
+*"image ls"*) printf 'qdrant-shepherd:dev\nqdrant-shepherd:old\nqdrant-shepherd:release-0a1b\nqdrant-shepherd:<none>\n';;
 *) echo "docker $*" >>` + log + `;;
 esac`,
 		"df": "printf 'Avail\n 14\n'",
@@ -329,4 +320,16 @@ esac`,
 	}
 	assert.Equal(t, []string{"other", "v1-newest", "v1-older"}, names(caches))
 	assert.Equal(t, []string{"other", "qdrant-e2e-killed-1", "qdrant-e2e-running-1", "qdrant-image-2"}, names(temporary))
+}
+
+func TestCIRunKeepsTheResultsOfOtherSuites(t *testing.T) {
+	t.Parallel()
+	results := t.TempDir()
+	own, other := filepath.Join(results, "e2e-core.json"), filepath.Join(results, "e2e-scaling.json")
+	require.NoError(t, os.WriteFile(own, nil, 0o600))
+	require.NoError(t, os.WriteFile(other, nil, 0o600))
+	code, out := try(t, []string{"CI_LAB=/nowhere", "RESULTS=" + results, "PACKAGES=" + broken + "passes"}, "bash", ".ci/run", "compose")
+	assert.Zero(t, code, out)
+	assert.NoFileExists(t, own)
+	assert.FileExists(t, other)
 }

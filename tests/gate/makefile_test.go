@@ -85,11 +85,19 @@ func TestWhatMakeTestSelects(t *testing.T) {
 	require.Len(t, split, 2)
 	assert.Regexp(t, " -race .*/shepherd/tend ", split[1])
 	assert.NotContains(t, split[1], "/internal/stat ")
+	assert.NotContains(t, split[1], "/tests/")
 	for word := range strings.FieldsSeq(runs[0]) {
 		if strings.HasPrefix(word, "github.com/") {
 			assert.Equal(t, 1, strings.Count(split[0]+split[1], " "+word+" "), word)
 		}
 	}
+}
+
+func TestTheTestCacheIsOffInCIAndWithAServer(t *testing.T) {
+	t.Parallel()
+	assert.NotContains(t, runsOf(t, "test", "QDRANT_BIN=")[0], " -count=1 ")
+	assert.Contains(t, runsOf(t, "test", "QDRANT_BIN=", "CI=true")[0], " -count=1 ")
+	assert.Contains(t, runsOf(t, "test", "QDRANT_BIN=qdrant")[0], " -count=1 ")
 }
 
 func TestWhatMakeTestE2ESelects(t *testing.T) {

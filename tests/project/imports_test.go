@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
 // denied are the packages that a rule of depguard denies.
@@ -42,6 +44,7 @@ func denied(t *testing.T, rule string) []string {
 // violations are the denied packages among all that some packages import, directly or not, without their tests.
 func violations(t *testing.T, packages, denied []string) []string {
 	t.Helper()
+	require.NoError(t, repository.TrackSources())
 	command := exec.CommandContext(t.Context(), "go", append([]string{"list", "-deps"}, packages...)...)
 	command.Dir, command.Stderr = root, os.Stderr
 	out, err := command.Output()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/mod/module"
 
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -27,7 +28,7 @@ func TestGoInstallFromABareClone(t *testing.T) {
 		"GIT_ALLOW_PROTOCOL=file", "GONOPROXY=" + rootModule, "GOSUMDB=off", "GOTOOLCHAIN=local", "GOBIN=" + bin,
 		// A shared module cache could have a version that the repository lacks. It still serves the dependencies, and
 		// -trimpath lets the build cache recognise them in their new place.
-		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw -trimpath",
+		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw " + repository.CompilerFlags,
 		"GOPROXY=file://" + filepath.ToSlash(goEnv("GOMODCACHE")) + "/cache/download," + goEnv("GOPROXY"),
 	}
 	for _, command := range []string{rootModule + "/cmd/vector", clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {

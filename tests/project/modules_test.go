@@ -17,6 +17,7 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 	modzip "golang.org/x/mod/zip"
 
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -99,7 +100,7 @@ func TestTheClientAsItIsPublished(t *testing.T) {
 		"GOPROXY=file://" + filepath.ToSlash(proxy) + "," + goproxy,
 		// The checksum database does not know what is not published.
 		"GONOSUMDB=" + rootModule + "," + rootModule + "/*",
-		"GOFLAGS=-modcacherw",
+		"GOFLAGS=-modcacherw " + repository.CompilerFlags,
 	}
 	// The version is one of this test's own, so what it leaves in the module cache is nobody else's.
 	modules := goCommand(".", nil, "env", "GOMODCACHE")

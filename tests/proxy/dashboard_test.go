@@ -18,6 +18,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
@@ -27,6 +28,7 @@ const browserVariable = "BROWSER_BIN"
 // TestDashboardInABrowser: Given a proxy in front of a server with a dashboard; When a browser opens it; Then its content security
 // policy allows what Qdrant's dashboard needs, and nothing else. The page is one of testdata that does the same as Qdrant's.
 func TestDashboardInABrowser(t *testing.T) {
+	slowtest.Skip(t)
 	t.Parallel()
 	browser := findBrowser(t)
 	page, err := filepath.Abs("testdata/dashboard")

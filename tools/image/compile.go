@@ -11,6 +11,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
 // commands has the package of each command with an image.
@@ -25,11 +26,11 @@ func compile(ctx context.Context, module, name, version string, platform v1.Plat
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	output := filepath.Join(dir, name)
-	command := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
+	command := exec.CommandContext(ctx, "go", "build", "-buildvcs=false",
 		"-ldflags", "-s -w -buildid= -X main.version="+version, "-o", output, commands[name])
 	command.Dir = module
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+platform.OS, "GOARCH="+platform.Architecture,
-		"GOFLAGS=", "GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off")
+		"GOFLAGS="+repository.CompilerFlags, "GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off")
 	var said bytes.Buffer
 	command.Stdout, command.Stderr = &said, &said
 	if err := childprocess.Run(ctx, command); err != nil {

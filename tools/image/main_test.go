@@ -26,20 +26,6 @@ import (
 // largest is what the image may have, uncompressed.
 const largest = 40_000_000
 
-// sources returns the module to compile. Without the build cache of other images, shepherd takes minutes to compile,
-// because -trimpath compiles every package again. So only CI compiles it here; elsewhere a small program stands for it.
-func sources(t *testing.T) string {
-	t.Helper()
-	if os.Getenv("CI") != "" {
-		return "../.."
-	}
-	dir := t.TempDir()
-	require.NoError(t, os.MkdirAll(filepath.Join(dir, "cmd", "shepherd"), 0o700))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module small\n"), 0o600))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "cmd", "shepherd", "main.go"), []byte("package main\n\nvar version string\n\nfunc main() { print(version + \"\\n\") }\n"), 0o600))
-	return dir
-}
-
 // build runs the command as a person does and returns the digest it prints.
 func build(t *testing.T, module string, args ...string) string {
 	t.Helper()
@@ -50,7 +36,7 @@ func build(t *testing.T, module string, args ...string) string {
 }
 
 func TestTheSameSourcesGiveTheSameImage(t *testing.T) {
-	file, module := filepath.Join(t.TempDir(), "image.tar"), sources(t)
+	file, module := filepath.Join(t.TempDir(), "image.tar"), "../.."
 	first := build(t, module, "-version", "1.2.3", "-tarball", file, "-tag", "qdrant-shepherd:dev")
 
 	// What another machine may have set otherwise.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -82,7 +83,7 @@ func record() error {
 		}
 		command := exec.Command(gotestsum, append([]string{"--format", "none", "--jsonfile", filepath.Join(streams, name+".json")}, args...)...)
 		command.Dir = broken
-		command.Env = append(os.Environ(), "GOFLAGS=-trimpath", "FLAKY_MARK="+filepath.Join(mark, "mark"))
+		command.Env = append(os.Environ(), "GOFLAGS="+repository.CompilerFlags, "FLAKY_MARK="+filepath.Join(mark, "mark"))
 		var exit *exec.ExitError
 		if err := command.Run(); err != nil && !errors.As(err, &exit) {
 			return err

@@ -48,14 +48,21 @@ func (a allowance) seen(r Run) bool {
 	return slices.ContainsFunc(r.tests, func(t [2]string) bool { return a.of(t[0]) && (t[1] == a.test || t[1] == top) })
 }
 
-// forbidSkips turns skips into failures, except those of slow tests and those that are allowed. An allowance for a test
+// leftToTestAll reports whether a run skips a test by design: it is slow, or it needs a server in a run of `make test`.
+func leftToTestAll(run string, s Skip) bool {
+	withoutServers := run == "test" || run == "race"
+	needsServer := strings.HasPrefix(s.Reason, "QDRANT_BIN is not set")
+	return s.Reason == slowtest.Reason || withoutServers && needsServer
+}
+
+// forbidSkips turns skips into failures, except those by design and those that are allowed. An allowance for a test
 // that ran and was not skipped is a failure too, so that the list stays short.
 func forbidSkips(runs []Run, allowed []allowance) {
 	used := make([]bool, len(allowed))
 	for i := range runs {
 		r := &runs[i]
 		r.Skips = slices.DeleteFunc(r.Skips, func(s Skip) bool {
-			if s.Reason == slowtest.Reason {
+			if leftToTestAll(r.Name, s) {
 				return false
 			}
 			if at := slices.IndexFunc(allowed, func(a allowance) bool { return a.covers(s) }); at >= 0 {

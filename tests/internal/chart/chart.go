@@ -125,12 +125,14 @@ func Render(t testing.TB, values string, options ...Option) Objects {
 	return objects
 }
 
-// RenderErr renders the chart with Helm 3 and Helm 4 and returns the error. Rendering must fail.
+// RenderErr renders the chart and returns the error. Rendering must fail; without -short, also with Helm 4.
 func RenderErr(t testing.TB, values string, options ...Option) error {
 	t.Helper()
 	_, err := Files(t, values, options...)
 	require.Error(t, err, "the chart accepts values:\n%s", values)
-	refusedAlike(t, err, values, options)
+	if !testing.Short() {
+		refusedAlike(t, err, values, options)
+	}
 	return err
 }
 

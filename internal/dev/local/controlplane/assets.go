@@ -219,7 +219,7 @@ var flags = fmt.Sprintf("-s -w -X k8s.io/component-base/version.gitVersion=%[1]s
 func compile(ctx context.Context, source, output string) error {
 	command := exec.CommandContext(ctx, "go", "build", "-ldflags", flags, "-o", output, ".")
 	command.Dir = source
-	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-mod=readonly -buildvcs=false")
+	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-mod=readonly -buildvcs=false "+repository.CompilerFlags)
 	var said bytes.Buffer
 	command.Stdout, command.Stderr = &said, &said
 	err := childprocess.Run(ctx, command)
