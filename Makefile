@@ -144,9 +144,10 @@ lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION
 vulncheck: $(VULNDB)/index/db.json ## Fail if the binaries or the client call code with a known vulnerability. (`make lint` checks module versions only.)
 	go run ./tools/vulncheck -db $(VULNDB) -level symbol ./cmd/... ./client/...
 
-verify: ## Fail if a generated file is out of date.
+verify: ## Fail if a generated file is out of date, or if `go install` would not compile.
 	go run ./tools/gen -check
 	scripts/tidy.sh -diff
+	scripts/client-version.sh check
 
 image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEPHERD_IMAGE) if Docker is running.
 	mkdir -p dist
@@ -168,7 +169,7 @@ record-release: ## Record what the commit RELEASE offers, so that `make test` ho
 	tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive "$(RELEASE)" | tar -x -C "$$tree"; \
 	TREE=$$tree RELEASE=$$(git show --no-patch --format=%cs-%h "$(RELEASE)^{commit}") go test -tags record -count=1 -timeout 60m -run '^TestRecord$$' ./tests/compatibility
 
-client-version: ## Make go.mod require the last commit that changed client/, with which `go install` builds shepherd.
+client-version: ## Make go.mod require the last commit of main that changed client/, with which `go install` builds shepherd.
 	scripts/client-version.sh
 
 cross-compile: ## Check that shepherd and vector compile for Windows and macOS, as a release needs.

@@ -8,6 +8,7 @@ version=${1:-}
 version=${version#v}
 chart=$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml)
 [ "$version" = "$chart" ] || { echo "release: the version \"$version\" differs from that of the chart, $chart" >&2; exit 1; }
+scripts/client-version.sh current
 scripts/sign.sh check
 
 out=$PWD/dist/release

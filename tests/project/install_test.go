@@ -3,12 +3,10 @@ package project
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/mod/module"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -38,22 +36,4 @@ func TestGoInstallFromABareClone(t *testing.T) {
 	vector, err := os.Stat(filepath.Join(bin, "vector"))
 	require.NoError(t, err)
 	assert.Less(t, vector.Size(), int64(33_000_000), "the command has grown; see what a new dependency brings")
-}
-
-// An outdated client may still compile, and `go install` would then build another shepherd than the one that is tested.
-func TestShepherdRequiresThePresentClient(t *testing.T) {
-	t.Parallel()
-	if output(t, root, nil, "git", "rev-parse", "--is-shallow-repository") == "true" {
-		t.Skip("SKIP: this clone has no history; run: git fetch --unshallow")
-	}
-	commit, err := module.PseudoVersionRev(required(t, mod(t, "go.mod"), clientModule))
-	require.NoError(t, err)
-	require.Empty(t, output(t, root, nil, "git", "rev-list", "HEAD.."+commit), "go.mod requires a commit of another branch; run: make client-version")
-	diff := []string{"diff", "--name-only", commit, "HEAD", "--", ":!*_test.go"}
-	linked := violations(t, []string{"./cmd/...", "./pkg/..."}, []string{clientModule})
-	require.NotEmpty(t, linked)
-	for _, path := range linked {
-		diff = append(diff, ":(glob)"+strings.TrimPrefix(path, rootModule+"/")+"/*.go")
-	}
-	assert.Empty(t, output(t, root, nil, "git", diff...), "these files have changed since the commit that go.mod requires; run: make client-version")
 }
