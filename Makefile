@@ -97,7 +97,7 @@ plugin: ## Install `kubectl shepherd` into PLUGIN_DIR, by default the directory 
 	$(call build,$(PLUGIN_DIR)/kubectl-shepherd,./cmd/shepherd,-X main.version=$$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml))
 	@[ "$$(command -v kubectl-shepherd)" -ef "$(PLUGIN_DIR)/kubectl-shepherd" ] || echo "kubectl does not find it yet: put $(PLUGIN_DIR) first on your PATH"
 
-up: preflight-up $(BIN)/kubectl ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (it downloads Qdrant, unless QDRANT_BIN=/path/to/qdrant or QDRANT_DOWNLOAD=0); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
+up: preflight-up ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (it downloads Qdrant, unless QDRANT_BIN=/path/to/qdrant or QDRANT_DOWNLOAD=0); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
 	@go run ./tools/up
 
 down: ## Delete everything that `make up` created.
@@ -111,12 +111,14 @@ compose-down: ## Stop the compose stack and keep its volumes.
 
 ##@ Develop
 
-.PHONY: kubernetes tools cluster-tools generate golden lint vulncheck verify image package publish
+.PHONY: kubernetes kind kubectl tools cluster-tools generate golden lint vulncheck verify image package publish
 kubernetes: ## Compile the control plane for `make test-all` and for `make up` without Docker. The first time takes about six minutes.
 	@echo "building tools/localkube; the first time takes several minutes"
 	go run ./tools/localkube
 
-cluster-tools: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.kind-$(KIND_VERSION) $(BIN)/kubectl
+kind: $(BIN)/.kind-$(KIND_VERSION)
+kubectl: $(BIN)/kubectl
+cluster-tools: $(BIN)/.helm-$(HELM_VERSION) kind kubectl
 tools: cluster-tools $(BIN)/.gotestsum-$(GOTESTSUM_VERSION) $(BIN)/helm4 ## Build the pinned tools into bin/.
 
 generate: ## Generate the chart's schema and values table from values.yaml, copy the examples into the README of client/vector, and write the reference of both commands and the version of Qdrant.

@@ -1,12 +1,10 @@
 package up
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -14,7 +12,6 @@ import (
 
 	"sigs.k8s.io/kind/pkg/cluster"
 
-	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/kindload"
 )
@@ -34,8 +31,8 @@ func (k *kind) introduce() string {
 }
 
 func (k *kind) begin(ctx context.Context, screen *screen) error {
-	screen.title("Building the tools and shepherd's image")
-	if err := k.run(ctx, screen, "make", "--no-print-directory", "cluster-tools", "image"); err != nil {
+	screen.title("Building kind and shepherd's image")
+	if err := k.settings.run(ctx, screen, "make", "--no-print-directory", "kind", "image"); err != nil {
 		return err
 	}
 	server, err := k.serverImage(ctx, screen)
@@ -59,7 +56,7 @@ func (k *kind) serverImage(ctx context.Context, screen *screen) (string, error) 
 	if exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
 		return image, nil
 	}
-	if err := k.run(ctx, screen, "docker", "pull", image); err != nil {
+	if err := k.settings.run(ctx, screen, "docker", "pull", image); err != nil {
 		return "", fmt.Errorf("cannot pull the image %s; load it with 'docker load', then run the command again", image)
 	}
 	return image, nil
@@ -93,24 +90,7 @@ func (k *kind) create(ctx context.Context, screen *screen) error {
 	if k.settings.NodeImage != "" {
 		create = append(create, "--image", k.settings.NodeImage)
 	}
-	return k.run(ctx, screen, "kind", create...)
-}
-
-// run runs a program and shows its output.
-func (k *kind) run(ctx context.Context, screen *screen, program string, arguments ...string) error {
-	command := k.command(ctx, program, arguments...)
-	command.Stdout, command.Stderr = screen.out, screen.out
-	if err := childprocess.Run(ctx, command); err != nil {
-		return fmt.Errorf("%s %s: %w", program, strings.Join(arguments, " "), err)
-	}
-	return nil
-}
-
-func (k *kind) command(ctx context.Context, program string, arguments ...string) *exec.Cmd {
-	command := exec.CommandContext(ctx, program, arguments...)
-	command.Dir = k.settings.Root
-	command.Env = append(os.Environ(), "KUBECONFIG="+k.settings.kubeconfig())
-	return command
+	return k.settings.run(ctx, screen, "kind", create...)
 }
 
 func (k *kind) values() map[string]any {
@@ -121,40 +101,18 @@ func (k *kind) values() map[string]any {
 	return map[string]any{"tls": map[string]any{"mode": "strict", "issuer": "shepherd", "extraNames": []any{"localhost"}}}
 }
 
-// reach forwards ports, and reads their numbers from the output of kubectl.
+// reach forwards ports of the first pod.
 func (k *kind) reach(ctx context.Context) (addresses, error) {
-	forward := k.command(ctx, "kubectl", "-n", namespace, "port-forward", "service/"+statefulSet, ":6333", ":6334")
-	var complaint bytes.Buffer
-	forward.Stderr = &complaint
-	said, err := forward.StdoutPipe()
+	to, err := forward(ctx, k.settings.kubeconfig(), statefulSet+"-0")
 	if err != nil {
-		return addresses{}, err
+		return addresses{}, fmt.Errorf("forwarding ports of pod %s-0: %w", statefulSet, err)
 	}
-	process, err := childprocess.Start(forward, childprocess.Files{})
-	if err != nil {
-		return addresses{}, fmt.Errorf("forwarding ports: %w", err)
-	}
-	var to addresses
-	for lines := bufio.NewScanner(said); lines.Scan(); {
-		local, remote, _ := strings.Cut(strings.TrimPrefix(lines.Text(), "Forwarding from "), " -> ")
-		switch {
-		case !strings.HasPrefix(local, "127.0.0.1:"):
-			continue
-		case remote == "6333":
-			to.rest = local
-		case remote == "6334":
-			to.grpc = local
-		}
-		if to.rest != "" && to.grpc != "" {
-			go func() {
-				_, _ = io.Copy(io.Discard, said) // kubectl prints a line for each connection
-				_ = process.Wait()
-			}()
-			return to, nil
-		}
-	}
-	_ = process.Wait()
-	return to, fmt.Errorf("forwarding ports: %s", strings.TrimSpace(complaint.String()))
+	return to, nil
+}
+
+func (k *kind) buildTools(ctx context.Context, screen *screen) error {
+	screen.title("Building kubectl and helm for the next steps")
+	return k.settings.run(ctx, screen, "make", "--silent", "cluster-tools")
 }
 
 func (k *kind) describe() closing {
@@ -183,7 +141,7 @@ func (k *kind) end(ctx context.Context) error {
 	if _, err := exec.LookPath("kind"); err != nil {
 		return errors.New("kind is missing; build it with make tools, then run the command again")
 	}
-	output, err := k.command(ctx, "kind", "delete", "cluster", "--name", k.cluster).CombinedOutput()
+	output, err := k.settings.program(ctx, "kind", "delete", "cluster", "--name", k.cluster).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("deleting kind cluster %s: %w: %s", k.cluster, err, bytes.TrimSpace(output))
 	}

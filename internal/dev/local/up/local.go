@@ -360,3 +360,8 @@ func (s Settings) endLeft(ctx context.Context) error {
 	}
 	return errors.Join(failures...)
 }
+
+func (l *local) buildTools(ctx context.Context, screen *screen) error {
+	screen.title("Building kubectl for the next steps")
+	return l.settings.run(ctx, screen, "make", "--silent", "kubectl")
+}

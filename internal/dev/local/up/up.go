@@ -35,6 +35,8 @@ type world interface {
 	values() map[string]any
 	// reach returns addresses of the servers that are valid until the context ends.
 	reach(ctx context.Context) (addresses, error)
+	// buildTools builds the programs that the closing screen names. The workload does not wait for them.
+	buildTools(ctx context.Context, screen *screen) error
 	// describe returns what runs where and how to use it.
 	describe() closing
 	// abandon ends what begin started, unless it is worth keeping.
@@ -110,6 +112,9 @@ func fill(ctx context.Context, settings Settings, w world, screen *screen) error
 	}
 	screen.title("A workload over real vectors")
 	if err := runWorkload(ctx, settings, w, key, screen); err != nil {
+		return err
+	}
+	if err := w.buildTools(ctx, screen); err != nil {
 		return err
 	}
 	closing := w.describe()
