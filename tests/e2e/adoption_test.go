@@ -74,9 +74,9 @@ persistence:
 // claims are the uids of the claims of the release's StatefulSet, by name.
 func (d *deployment) claims(t *testing.T) map[string]types.UID {
 	t.Helper()
-	claims := terratest.ListPersistentVolumeClaimsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{})
+	listed := terratest.ListPersistentVolumeClaimsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{})
 	claims := map[string]types.UID{}
-	for _, claim := range claims {
+	for _, claim := range listed {
 		claims[claim.Name] = claim.UID
 	}
 	require.NotEmpty(t, claims)
