@@ -234,7 +234,8 @@ func (c *Comparer) begin(ctx context.Context, l lane, j job, o Observation) *run
 			}
 			return nil
 		})
-		if r.ended = time.Now(); !errors.Is(err, errFound) {
+		r.ended = time.Now()
+		if !errors.Is(err, errFound) {
 			r.err = err
 		}
 	})

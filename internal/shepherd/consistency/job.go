@@ -44,7 +44,8 @@ func jobOf(p topology.ClusterState, name plan.ShardName) job {
 // job compares a receiver with its source alone: what the source differs in from others is not caused by the transfer.
 func (t Transfer) job(p topology.ClusterState) job {
 	j := jobOf(p, t.Shard)
-	if j.to, j.since = t.To, t.Since; t.From != 0 {
+	j.to, j.since = t.To, t.Since
+	if t.From != 0 {
 		j.peers = []clusterapi.PeerID{t.From, t.To}
 	}
 	return j
@@ -62,15 +63,18 @@ func (j job) possible(p topology.ClusterState) bool {
 // obsolete reports whether the result of a job would say nothing. A peer that misses an observation does not make it so.
 func (s State) obsolete(p topology.ClusterState, j job) bool {
 	shard, known := p.Shard(j.shard.Collection, j.shard.Shard)
-	if quorum, _ := p.Quorum(); !known {
+	if !known {
+		quorum, _ := p.Quorum()
 		return quorum
 	}
 	now := jobOf(p, j.shard)
 	if i := s.index(j.shard, j.to); i >= 0 {
 		now = s.Transfers[i].job(p)
 	}
-	return now.key() != j.key() || j.to == 0 && s.transferred(j.shard) ||
-		slices.ContainsFunc(shard.Replicas, func(r topology.Replica) bool { return outdated(r) && slices.Contains(j.peers, r.Peer) })
+	changed := now.key() != j.key()
+	transferComesFirst := j.to == 0 && s.transferred(j.shard)
+	lacksWrites := slices.ContainsFunc(shard.Replicas, func(r topology.Replica) bool { return outdated(r) && slices.Contains(j.peers, r.Peer) })
+	return changed || transferComesFirst || lacksWrites
 }
 
 // transferred reports whether the shard has a transfer, whose comparison comes first.

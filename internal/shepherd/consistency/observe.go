@@ -68,14 +68,21 @@ func (s State) withRecoveries(p topology.ClusterState) State {
 	s = s.clone()
 	for _, c := range p.Collections {
 		for _, shard := range c.Shards {
-			for _, r := range shard.Replicas {
-				name := plan.ShardName{Collection: c.Name, Shard: shard.ID}
-				seen, transferred := transferTo(shard, r.Peer)
-				room := len(s.Transfers) < mostRecords || transferred && seen.Method != clusterapi.WALDelta
-				if (transferred || outdated(r)) && room && s.index(name, r.Peer) < 0 {
-					s.Transfers = append(s.Transfers, Transfer{Received: plan.Received{Shard: name, To: r.Peer}})
-				}
-			}
+			s = s.withRecoveriesOf(plan.ShardName{Collection: c.Name, Shard: shard.ID}, shard)
+		}
+	}
+	return s
+}
+
+// withRecoveriesOf does that for one shard. It appends to the Transfers of s in place.
+func (s State) withRecoveriesOf(name plan.ShardName, shard topology.Shard) State {
+	for _, r := range shard.Replicas {
+		seen, transferred := transferTo(shard, r.Peer)
+		recovers := transferred || outdated(r)
+		wholeReplica := transferred && seen.Method != clusterapi.WALDelta
+		room := wholeReplica || len(s.Transfers) < mostRecords
+		if recovers && room && s.index(name, r.Peer) < 0 {
+			s.Transfers = append(s.Transfers, Transfer{Received: plan.Received{Shard: name, To: r.Peer}})
 		}
 	}
 	return s
@@ -105,17 +112,11 @@ func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepa
 	t = t.observeSource(p, shard).observeReceiver(p, shard)
 	receiver, _ := shard.On(t.To)
 	seen, transferred := transferTo(shard, t.To)
-	// The server recovers the receiver of a failed transfer by itself, from any replica and by any method.
-	foreign := transferred && (seen.From != t.From || t.Method == clusterapi.StreamRecords && seen.Method != t.Method)
 	switch {
-	case t.Why != "" && (t.Stage == plan.Failed || receiver.State == clusterapi.Dead || foreign):
+	case t.Why != "" && t.hasFailed(shard):
 		t.Stage = plan.Failed
 	case transferred:
-		t.Stage, t.NoRepair = plan.Copying, t.NoRepair || seen.Method == clusterapi.WALDelta && t.Method != ""
-		if seen.Method != clusterapi.WALDelta {
-			source, _ := p.Member(seen.From)
-			t.From, t.Method, t.SourceStarted = seen.From, seen.Method, source.Started
-		}
+		t = t.copying(p, seen)
 	case receiver.State == clusterapi.Dead: // the last transfer says nothing about the next one
 		t.Stage, t.From, t.Method = plan.Copying, 0, ""
 	case outdated(receiver):
@@ -127,6 +128,28 @@ func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepa
 	if t.Stage != before {
 		t.Since, t.Error = p.At, ""
 	}
+	return t
+}
+
+// hasFailed reports whether the transfer has failed. The server then recovers the receiver by itself, from any replica and by
+// any method, so another transfer to it is a sign too.
+func (t Transfer) hasFailed(shard topology.Shard) bool {
+	receiver, _ := shard.On(t.To)
+	seen, transferred := transferTo(shard, t.To)
+	otherMethod := t.Method == clusterapi.StreamRecords && seen.Method != t.Method
+	foreign := transferred && (seen.From != t.From || otherMethod)
+	return t.Stage == plan.Failed || receiver.State == clusterapi.Dead || foreign
+}
+
+// copying records the transfer that the peers report.
+func (t Transfer) copying(p topology.ClusterState, seen clusterapi.Transfer) Transfer {
+	t.Stage = plan.Copying
+	if seen.Method == clusterapi.WALDelta {
+		t.NoRepair = t.NoRepair || t.Method != ""
+		return t
+	}
+	source, _ := p.Member(seen.From)
+	t.From, t.Method, t.SourceStarted = seen.From, seen.Method, source.Started
 	return t
 }
 

@@ -22,25 +22,52 @@ func (s State) endTemporaries(p topology.ClusterState, stopping map[clusterapi.P
 	next := s.clone()
 	next.Temporaries = nil
 	for _, t := range s.Temporaries {
-		over := s.over(p, t)
-		if !over {
-			next.Temporaries = append(next.Temporaries, t)
+		if s.over(p, t) {
+			next = next.withoutMoveBack(t)
+			continue
 		}
-		// The server would recover a failed copy again and again, and the stop would wait for that.
-		if i := next.index(t.Shard, t.To); i >= 0 && !over && stopping[t.From] && next.Transfers[i].recoveredByServer() {
-			next.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
-		}
-		back := restartMove(p, t.Shard, t.To, t.From, plan.Comparing)
-		toOriginal := func(other Transfer) bool { return other.Shard == t.Shard && other.To == t.From }
-		switch {
-		case over || stopping[t.From] || !back.job(p).possible(p):
-			next.Transfers = slices.DeleteFunc(next.Transfers, func(other Transfer) bool { return toOriginal(other) && other.Why == plan.WhyRestart })
-		// The receiver of a whole replica has its own comparison first, and may be repaired.
-		case !s.Differing()[t.Shard] && !slices.ContainsFunc(next.Received(), func(r plan.Received) bool { return r.Shard == t.Shard }):
-			next.Transfers = append(slices.DeleteFunc(next.Transfers, toOriginal), back)
+		next.Temporaries = append(next.Temporaries, t)
+		if stopping[t.From] {
+			next = next.withFailedCopy(p, t).withoutMoveBack(t)
+		} else {
+			next = next.withMoveBack(p, t)
 		}
 	}
 	return next
+}
+
+// withFailedCopy fails a temporary replica whose stream has failed. The server would recover it again and again, and the stop
+// would wait for that. Like the next two, it changes the Transfers of s in place.
+func (s State) withFailedCopy(p topology.ClusterState, t plan.Temporary) State {
+	if i := s.index(t.Shard, t.To); i >= 0 && s.Transfers[i].recoveredByServer() {
+		s.Transfers[i] = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
+	}
+	return s
+}
+
+// withMoveBack records the move from a temporary replica to its original, while the two can be compared.
+func (s State) withMoveBack(p topology.ClusterState, t plan.Temporary) State {
+	back := restartMove(p, t.Shard, t.To, t.From, plan.Comparing)
+	if !back.job(p).possible(p) {
+		return s.withoutMoveBack(t)
+	}
+	// The receiver of a whole replica has its own comparison first, and may be repaired.
+	received := slices.ContainsFunc(s.Received(), func(r plan.Received) bool { return r.Shard == t.Shard })
+	if received || s.Differing()[t.Shard] {
+		return s
+	}
+	s.Transfers = slices.DeleteFunc(s.Transfers, func(other Transfer) bool { return other.toOriginalOf(t) })
+	s.Transfers = append(s.Transfers, back)
+	return s
+}
+
+func (s State) withoutMoveBack(t plan.Temporary) State {
+	s.Transfers = slices.DeleteFunc(s.Transfers, func(other Transfer) bool { return other.toOriginalOf(t) && other.Why == plan.WhyRestart })
+	return s
+}
+
+func (t Transfer) toOriginalOf(temporary plan.Temporary) bool {
+	return t.Shard == temporary.Shard && t.To == temporary.From
 }
 
 // giveUpTemporaries fails the temporary replicas that have not compared equal when their originals must stop. Such a replica
@@ -71,6 +98,7 @@ func restartMove(p topology.ClusterState, shard plan.ShardName, from, to cluster
 	return Transfer{Received: plan.Received{Shard: shard, From: from, To: to, Why: plan.WhyRestart, Stage: stage}, Since: p.At, Method: clusterapi.StreamRecords, NoRepair: true}
 }
 
+// over reports whether a replica is no longer a temporary one: the collection wants it by now, or one of the two is gone.
 func (s State) over(p topology.ClusterState, t plan.Temporary) bool {
 	shard, found := p.Shard(t.Shard.Collection, t.Shard.Shard)
 	_, original := shard.On(t.From)
@@ -78,5 +106,10 @@ func (s State) over(p topology.ClusterState, t plan.Temporary) bool {
 	wanted := slices.ContainsFunc(p.Collections, func(c topology.Collection) bool {
 		return c.Name == t.Shard.Collection && !c.Keyed && c.ReplicationFactor > 1
 	})
-	return wanted || (!found || shard.Agreed) && (!original || !second) && s.index(t.Shard, t.To) < 0
+	certain := !found || shard.Agreed
+	oneMissing := !original || !second
+	// A replica that was only requested is missing too.
+	underWay := s.index(t.Shard, t.To) >= 0
+	gone := oneMissing && certain && !underWay
+	return wanted || gone
 }

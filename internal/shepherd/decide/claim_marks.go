@@ -20,7 +20,9 @@ func marks(f Snapshot, p topology.ClusterState) []Task {
 	for _, m := range p.Members {
 		claim, found := f.claim(m.Ordinal)
 		pod, running := f.Pod(m.Ordinal)
-		if !found || !running || pod.Starting || !p.Live(m.ID) || claim.Peer == m.ID || moreThanOne(p, m) {
+		live := running && !pod.Starting && p.Live(m.ID)
+		unmarked := found && claim.Peer != m.ID
+		if !live || !unmarked || moreThanOne(p, m) {
 			continue
 		}
 		if claim.Peer == 0 && !together {
@@ -53,7 +55,9 @@ func allThere(f Snapshot, p topology.ClusterState) bool {
 			continue
 		}
 		pod, running := f.Pod(m.Ordinal)
-		if _, found := f.claim(m.Ordinal); !found || !running || pod.Starting || pod.Deleting || moreThanOne(p, m) {
+		started := running && !pod.Starting && !pod.Deleting
+		_, claimed := f.claim(m.Ordinal)
+		if !claimed || !started || moreThanOne(p, m) {
 			return false
 		}
 		there++
@@ -114,7 +118,8 @@ func wholeWithout(p topology.ClusterState, id clusterapi.PeerID) bool {
 func wholeElsewhere(p topology.ClusterState, s topology.Shard, id clusterapi.PeerID) bool {
 	return slices.ContainsFunc(s.Replicas, func(r topology.Replica) bool {
 		m, known := p.Member(r.Peer)
-		return r.Peer != id && r.State == clusterapi.Active && known && p.Live(r.Peer) && m.Reported
+		reports := known && p.Live(r.Peer) && m.Reported
+		return r.Peer != id && r.State == clusterapi.Active && reports
 	})
 }
 

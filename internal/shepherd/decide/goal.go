@@ -14,6 +14,34 @@ import (
 // Goals returns the goal for the cluster, the tasks in Kubernetes, and the notes for operators. If the peer of a wanted
 // pod does not answer, it is restarting or down; its replicas still count.
 func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goal, []Task, []Note) {
+	w := baseGoal(f, p, h, s)
+	if Stopping(f.StatefulSet) != "" {
+		return w, nil, nil
+	}
+	w.Repair = true
+	if mayBalance(f, h) && s.Strategy != "" {
+		w.Strategy = s.Strategy
+	}
+	staying, notes := stayingPods(f, p)
+	replacement := nextStep(f, p, s)
+	notes = append(notes, enterMembers(w, f, p, s, staying, replacement)...)
+	notes = append(notes, replacement.notes...)
+	notes = append(notes, blockedGrowth(f)...)
+	notes = append(notes, waitingPods(f, p.At)...)
+	notes = append(notes, majorityLost(f, p)...)
+	notes = append(notes, heldStops(f, p.At)...)
+	notes = append(notes, forced(f)...)
+	notes = append(notes, comparisonNotes(f, p)...)
+	notes = append(notes, fenceNotes(f, p.At)...)
+	notes = append(notes, strangers(f, p)...)
+	notes = append(notes, mismatches(f, p)...)
+	notes = append(notes, unread(f)...)
+	notes = append(notes, ignoredLimits(p, s.Quotas)...)
+	return w, append(tasks(f, p, s), replacement.tasks...), notes
+}
+
+// baseGoal returns a goal that has the facts and settings, and asks for no change.
+func baseGoal(f Snapshot, p topology.ClusterState, h History, s Settings) plan.Goal {
 	w := plan.Goal{
 		Leaving: map[clusterapi.PeerID]bool{}, Running: map[clusterapi.PeerID]bool{}, Lost: map[clusterapi.PeerID]bool{}, Targets: map[clusterapi.PeerID]bool{},
 		Zones: zones(f, p), Strategy: plan.None, GivenUp: f.GivenUp, Overwrite: f.Overwrite, Untouched: map[string]bool{}, DropSurplus: s.DropSurplus, PendingReplacements: f.PendingReplacements,
@@ -26,24 +54,32 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	for _, name := range s.Untouched {
 		w.Untouched[name] = true
 	}
-	if Stopping(f.StatefulSet) != "" {
-		return w, nil, nil
-	}
-	w.Repair = true
-	// Without the zones, balancing would undo the spread over them, and without the ConfigMap or the autoscaler it
-	// would refill a pod that is to be drained. What must be copied is copied all the same.
-	if calm(f) && !h.Copying && f.zonesKnown() && f.NoState == "" && f.NoAutoscaler == "" && s.Strategy != "" {
-		w.Strategy = s.Strategy
-	}
-	staying, givenUp := f.StatefulSet.Replicas, f.givenUpPeers()
+	return w
+}
+
+// mayBalance reports whether shards may move for balance. Without the zones, balancing would undo the spread over them, and
+// without the ConfigMap or the autoscaler it would refill a pod that is to be drained. What must be copied is copied all the same.
+func mayBalance(f Snapshot, h History) bool {
+	allRead := f.zonesKnown() && f.NoState == "" && f.NoAutoscaler == ""
+	return allRead && calm(f) && !h.Copying
+}
+
+// stayingPods returns how many pods keep their shards: fewer than the StatefulSet has if an operator or the autoscaler asks.
+func stayingPods(f Snapshot, p topology.ClusterState) (int, []Note) {
 	scaling, notes := scaleDown(f, p)
 	if scaling {
-		staying = f.Scale.To
-	} else if ahead := drainAhead(f, p); ahead < staying {
-		staying = ahead
-		notes = append(notes, Note{Reason: Scaling, Text: fmt.Sprintf("the autoscaler wants %d pods: the pods that leave are drained first, the highest first, and run until then", f.DesiredReplicas)})
+		return f.Scale.To, notes
 	}
-	replacement := nextStep(f, p, s)
+	if ahead := drainAhead(f, p); ahead < f.StatefulSet.Replicas {
+		text := fmt.Sprintf("the autoscaler wants %d pods: the pods that leave are drained first, the highest first, and run until then", f.DesiredReplicas)
+		return ahead, append(notes, Note{Reason: Scaling, Text: text})
+	}
+	return f.StatefulSet.Replicas, notes
+}
+
+// enterMembers enters each member into the goal as lost, leaving or a target, and returns the notes on lost volumes.
+func enterMembers(w plan.Goal, f Snapshot, p topology.ClusterState, s Settings, staying int, replacement step) (notes []Note) {
+	givenUp := f.givenUpPeers()
 	for _, m := range p.Members {
 		switch {
 		case givenUp[m.ID] && !m.Answers && p.Joined(m.ID):
@@ -65,19 +101,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 			w.Targets[m.ID] = true
 		}
 	}
-	notes = append(notes, replacement.notes...)
-	notes = append(notes, blockedGrowth(f)...)
-	notes = append(notes, waitingPods(f, p.At)...)
-	notes = append(notes, majorityLost(f, p)...)
-	notes = append(notes, heldStops(f, p.At)...)
-	notes = append(notes, forced(f)...)
-	notes = append(notes, comparisonNotes(f, p)...)
-	notes = append(notes, fenceNotes(f, p.At)...)
-	notes = append(notes, strangers(f, p)...)
-	notes = append(notes, mismatches(f, p)...)
-	notes = append(notes, unread(f)...)
-	notes = append(notes, ignoredLimits(p, s.Quotas)...)
-	return w, append(tasks(f, p, s), replacement.tasks...), notes
+	return notes
 }
 
 // Stopping returns a sentence if the whole release is being deleted or scaled to 0, so that nothing is drained or
@@ -114,7 +138,9 @@ func calm(f Snapshot) bool {
 // tell whether it has received them.
 func target(f Snapshot, p topology.ClusterState, m topology.Member) bool {
 	pod, found := f.Pod(m.Ordinal)
-	return found && pod.Ready && !pod.Deleting && p.Live(m.ID) && (m.Reported || !m.ReportedAt.IsZero())
+	serves := found && pod.Ready && !pod.Deleting
+	reports := m.Reported || !m.ReportedAt.IsZero()
+	return serves && reports && p.Live(m.ID)
 }
 
 // VolumeLost reports whether the pod of a member waits to start on a volume without the member's data. A member that
@@ -122,7 +148,8 @@ func target(f Snapshot, p topology.ClusterState, m topology.Member) bool {
 func (f Snapshot) VolumeLost(m topology.Member) bool {
 	claim, found := f.claim(m.Ordinal)
 	pod, running := f.Pod(m.Ordinal)
-	if m.Answers || !found || !running || !pod.Starting || pod.Deleting {
+	waits := running && pod.Starting && !pod.Deleting
+	if m.Answers || !found || !waits {
 		return false
 	}
 	decision := verdict(claim, pod)

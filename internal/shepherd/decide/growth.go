@@ -72,7 +72,8 @@ func Growth(f Snapshot, s Settings) (list []Task) {
 		return nil
 	}
 	for _, v := range f.Volumes {
-		if size := f.StatefulSet.Template(v.Template).Size; f.tooSmall(v) {
+		if f.tooSmall(v) {
+			size := f.StatefulSet.Template(v.Template).Size
 			list = append(list, growClaim{v, size, describe("growing claim %s from %s to %s", v.Claim, kube.Quantity(v.Requested), kube.Quantity(size))})
 		}
 	}

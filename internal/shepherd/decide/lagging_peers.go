@@ -138,8 +138,11 @@ func OnlyOn(p topology.ClusterState, leader map[string]clusterapi.CollectionStat
 	for shard := range reports[id].own {
 		elsewhere := false
 		for key, state := range replicasOf(leader[shard.Collection]) {
-			elsewhere = elsewhere || key.shard == shard.Shard && key.peer != id && state == clusterapi.Active &&
-				p.Live(key.peer) && reports[key.peer].own[shard] == clusterapi.Active
+			other := key.shard == shard.Shard && key.peer != id
+			active := state == clusterapi.Active && reports[key.peer].own[shard] == clusterapi.Active
+			if other && active && p.Live(key.peer) {
+				elsewhere = true
+			}
 		}
 		if !elsewhere {
 			names = append(names, "shard "+shard.String())
@@ -161,7 +164,8 @@ type LaggingPeer struct {
 // Leader returns the live peer that takes itself for the leader, in the highest term.
 func Leader(p topology.ClusterState) (leader topology.Member, found bool) {
 	for _, m := range p.Members {
-		if p.Live(m.ID) && m.Reported && m.Raft.Leader == m.ID && (!found || m.Raft.Term > leader.Raft.Term) {
+		leads := p.Live(m.ID) && m.Reported && m.Raft.Leader == m.ID
+		if leads && (!found || m.Raft.Term > leader.Raft.Term) {
 			leader, found = m, true
 		}
 	}
@@ -178,7 +182,8 @@ func leaderLacks(list []LaggingPeer) []string {
 			if !slices.Contains(b.Lacks, subject) {
 				continue
 			}
-			if peers[subject]++; peers[subject] == len(b.Leader.Peers)/2+1 {
+			peers[subject]++
+			if peers[subject] == len(b.Leader.Peers)/2+1 {
 				subjects = append(subjects, subject)
 			}
 		}

@@ -69,7 +69,11 @@ func (f Snapshot) nodeLost(ordinal int, now time.Time, s Settings) bool {
 func lostNode(f Snapshot, p topology.ClusterState, s Settings) step {
 	ordinal := f.Stranded.Ordinal
 	members := membersAt(p, ordinal)
-	if !s.DeleteClaims || s.LostNodeAfter == 0 || f.nodeAway(ordinal).IsZero() || len(members) != 1 || members[0].Answers || f.Fenced(ordinal, p.At) {
+	enabled := s.DeleteClaims && s.LostNodeAfter != 0
+	nodeAway := !f.nodeAway(ordinal).IsZero()
+	peerSilent := len(members) == 1 && !members[0].Answers
+	// A fenced peer is silent, but its sidecar has just reported from that node.
+	if !enabled || !nodeAway || !peerSilent || f.Fenced(ordinal, p.At) {
 		return step{}
 	}
 	m := members[0]

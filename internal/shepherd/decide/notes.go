@@ -105,7 +105,9 @@ func heldStops(f Snapshot, now time.Time) []Note {
 	var notes []Note
 	for _, claim := range f.Claims {
 		held := claim.HeldStop
-		if pod, found := f.Pod(claim.Ordinal); found && held.Pod == pod.UID && held.Reason != "" && held.Reason != protocol.HeldForCopies && now.Sub(held.At) < 2*time.Minute {
+		pod, found := f.Pod(claim.Ordinal)
+		current := found && held.Pod == pod.UID && now.Sub(held.At) < 2*time.Minute
+		if current && held.Reason != "" && held.Reason != protocol.HeldForCopies {
 			notes = append(notes, Note{Reason: StopHeld, Subject: pod.Name + " " + held.Reason, Text: fmt.Sprintf(
 				"the stop of pod %s is held for at most %s more: %s; the pod annotation %s=%s overrides that",
 				pod.Name, max(0, held.Until.Sub(now)).Round(time.Second), held.Why, protocol.AnnotationStopNow, held.Reason)})
@@ -160,7 +162,8 @@ func mismatches(f Snapshot, p topology.ClusterState) []Note {
 	var notes []Note
 	for _, m := range p.Members {
 		claim, found := f.claim(m.Ordinal)
-		if !found || !p.Live(m.ID) || claim.Peer == 0 || claim.Peer == protocol.Founding || claim.Peer == m.ID {
+		namesPeer := found && claim.Peer != 0 && claim.Peer != protocol.Founding
+		if !namesPeer || claim.Peer == m.ID || !p.Live(m.ID) {
 			continue
 		}
 		if p.Joined(claim.Peer) {

@@ -44,7 +44,8 @@ func ignoredLimits(p topology.ClusterState, quotas *clusterapi.Quotas) []Note {
 		newer = newer || p.Joined(m.ID) && serverversion.Parse(m.Version).Compare(serverversion.Quotas) >= 0
 	}
 	names := LimitedCollections(p)
-	if !newer || len(names) == 0 || quotas != nil && quotas.Enabled && quotas.Disk > 0 {
+	diskQuota := quotas != nil && quotas.Enabled && quotas.Disk > 0
+	if !newer || len(names) == 0 || diskQuota {
 		return nil
 	}
 	return []Note{{Reason: LimitIgnored, Subject: "disk", Warning: true, Text: fmt.Sprintf("servers from Qdrant %s on ignore the disk limit that strict mode sets in the collections %s: "+

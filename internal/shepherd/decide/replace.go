@@ -184,8 +184,13 @@ func nextStep(f Snapshot, p topology.ClusterState, s Settings) step {
 	case f.ClaimsGone(r.Replacement):
 		return r.awaitSuccessor(f, p)
 	}
+	return r.advance(f, p, s, claimed, claim.Retired == r.Peer)
+}
+
+// advance returns the next step of a request that still holds. claimed is true while its data claim exists, and retired once
+// that is marked.
+func (r replacement) advance(f Snapshot, p topology.ClusterState, s Settings, claimed, retired bool) step {
 	m, _ := p.Member(r.Peer)
-	retired := claim.Retired == r.Peer
 	// The stop of another pod may be held until this peer has left the cluster.
 	if why := r.otherAway(f, p, r.inCluster(p) && (retired || !m.Answers)); why != "" {
 		return r.blocked(why)
@@ -234,7 +239,8 @@ func (r replacement) giveUp(f Snapshot, p topology.ClusterState, s Settings, m t
 			FirstNames(only, MostNames), strings.Join(only, " ")))
 	}
 	next := r.doing("it does not run, so its replicas are dropped and copied from the other peers")
-	if next.lost = retired; !retired {
+	next.lost = retired
+	if !retired {
 		next.tasks = []Task{r.retire()}
 	}
 	return next
@@ -248,7 +254,9 @@ const stoppedFor = time.Minute
 func (f Snapshot) stopped(ordinal int, now time.Time) bool {
 	pod, found := f.Pod(ordinal)
 	lasted := min(now.Sub(pod.Created), now.Sub(pod.Changed))
-	return found && !pod.Deleting && lasted >= stoppedFor && (pod.Starting || pod.Crashing && pod.Restarts >= crashRestarts)
+	crashLoop := pod.Crashing && pod.Restarts >= crashRestarts
+	noServer := pod.Starting || crashLoop
+	return found && !pod.Deleting && noServer && lasted >= stoppedFor
 }
 
 // deleteClaims deletes the claims of a peer that has left the cluster. unmarked is true if a new peer could still start on them.

@@ -44,7 +44,9 @@ func stale(f Snapshot, p topology.ClusterState, pod kube.Pod) string {
 		// Without the mark the start could not tell the removed peer's volume from another peer's, and would only
 		// wait. It does not matter whether the peer's consensus still runs: a peer that missed its removal never
 		// learns of it, lists all peers, and keeps disturbing the leader by standing for election.
-		if m.Answers && !p.Joined(m.ID) && !KnownByOthers(p, m.ID) && found && claim.Peer == m.ID {
+		removed := m.Answers && !p.Joined(m.ID) && !KnownByOthers(p, m.ID)
+		marked := found && claim.Peer == m.ID
+		if removed && marked {
 			return fmt.Sprintf("peer %d was removed from the cluster", m.ID)
 		}
 	}

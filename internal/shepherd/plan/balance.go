@@ -45,7 +45,10 @@ func (d *draft) settled() bool {
 		if s.frozen != "" {
 			return false
 		}
-		return s.uncompared || len(s.Transfers) > 0 || len(s.Replicas) == 0 || d.lasting(s) < len(s.Replicas) || !s.keyed && len(s.Replicas) < min(s.factor, d.remaining)
+		changing := s.uncompared || len(s.Transfers) > 0
+		unhealthy := len(s.Replicas) == 0 || d.lasting(s) < len(s.Replicas)
+		tooFew := !s.keyed && len(s.Replicas) < min(s.factor, d.remaining)
+		return changing || unhealthy || tooFew
 	})
 }
 
@@ -80,31 +83,37 @@ func (d *draft) dropSurplus(s *shard) {
 // they did not share before.
 func (d *draft) arrange(i *item) {
 	for {
-		holders := peersOf(i.shard)
-		var best Move
-		least := 0
-		for _, from := range holders {
-			if slices.Contains(i.holders, from) {
-				continue
-			}
-			for _, to := range i.holders {
-				if slices.Contains(holders, to) {
-					continue
-				}
-				crowded := 2 * crowding(d.goal.Zones, append(without(holders, from), to))
-				if d.goal.Zones[from] != d.goal.Zones[to] {
-					crowded++
-				}
-				if best.Kind == "" || crowded < least {
-					best, least = Move{Kind: MoveShard, From: from, To: to, Why: WhyBalance}, crowded
-				}
-			}
-		}
-		if best.Kind == "" {
+		m, found := d.leastCrowding(i)
+		if !found {
 			return
 		}
-		d.do(i.shard, best)
+		d.do(i.shard, m)
 	}
+}
+
+// leastCrowding returns the next move of arrange.
+func (d *draft) leastCrowding(i *item) (best Move, found bool) {
+	holders := peersOf(i.shard)
+	least := 0
+	for _, from := range holders {
+		if slices.Contains(i.holders, from) {
+			continue
+		}
+		for _, to := range i.holders {
+			if slices.Contains(holders, to) {
+				continue
+			}
+			crowded := 2 * crowding(d.goal.Zones, append(without(holders, from), to))
+			if d.goal.Zones[from] != d.goal.Zones[to] {
+				crowded++
+			}
+			if !found || crowded < least {
+				best = Move{Kind: MoveShard, From: from, To: to, Why: WhyBalance}
+				least, found = crowded, true
+			}
+		}
+	}
+	return best, found
 }
 
 func peersOf(s *shard) []clusterapi.PeerID {

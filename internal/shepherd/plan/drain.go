@@ -21,25 +21,30 @@ func (d *draft) repair() {
 		if s.frozen != "" || len(s.Transfers) > 0 {
 			continue
 		}
-		for d.kept(s) < wanted {
-			from, found := d.source(s)
-			if !found && d.hindered[s.name] {
-				break
-			}
-			if !found {
-				d.hinder(s, 0, NoSource, fmt.Sprintf("shard %s has %d of %d copies, and none is Active on a peer that answers",
-					s.name, d.kept(s), wanted))
-				break
-			}
-			to, found := d.target(s, 0)
-			if !found {
-				if full := d.full(s); full != "" {
-					d.hinder(s, 0, NoRoom, fmt.Sprintf("shard %s has %d of %d copies: %s", s.name, d.kept(s), wanted, full))
-				}
-				break
-			}
-			d.do(s, Move{Kind: ReplicateShard, From: from, To: to, Instead: d.unreplaced(s), Why: WhyRepair})
+		d.replicate(s, wanted)
+	}
+}
+
+// replicate copies a shard until it has the wanted replicas, or says why it cannot.
+func (d *draft) replicate(s *shard, wanted int) {
+	for d.kept(s) < wanted {
+		from, found := d.source(s)
+		if !found && d.hindered[s.name] {
+			break
 		}
+		if !found {
+			d.hinder(s, 0, NoSource, fmt.Sprintf("shard %s has %d of %d copies, and none is Active on a peer that answers",
+				s.name, d.kept(s), wanted))
+			break
+		}
+		to, found := d.target(s, 0)
+		if !found {
+			if full := d.full(s); full != "" {
+				d.hinder(s, 0, NoRoom, fmt.Sprintf("shard %s has %d of %d copies: %s", s.name, d.kept(s), wanted, full))
+			}
+			break
+		}
+		d.do(s, Move{Kind: ReplicateShard, From: from, To: to, Instead: d.unreplaced(s), Why: WhyRepair})
 	}
 }
 

@@ -100,7 +100,11 @@ func (l *layout) hasRoom(i *item, id clusterapi.PeerID) bool {
 // movable reports whether the item has a replica on the first peer and none on the second, which has room for it, and
 // may move without more copies sharing a zone than before.
 func (l *layout) movable(i *item, p pair) bool {
-	return i.shard.frozen == "" && !l.goal.Differing[i.shard.name] && slices.Contains(i.holders, p.from) && !slices.Contains(i.holders, p.to) && l.relief(i, p) >= 0 && l.hasRoom(i, p.to)
+	if !slices.Contains(i.holders, p.from) || slices.Contains(i.holders, p.to) {
+		return false
+	}
+	mayChange := i.shard.frozen == "" && !l.goal.Differing[i.shard.name]
+	return mayChange && l.relief(i, p) >= 0 && l.hasRoom(i, p.to)
 }
 
 // relief returns how many fewer copies share a zone after the move.

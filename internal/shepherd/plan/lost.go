@@ -12,12 +12,13 @@ import (
 // idle reports whether the shard may be changed: it is not frozen and not in a transfer. A transfer from or to a lost
 // peer never ends by itself, so it does not count; dropping that peer's replica ends it.
 func (d *draft) idle(s *shard) bool {
-	return s.frozen == "" && !slices.ContainsFunc(s.Transfers, func(t clusterapi.Transfer) bool {
+	willEnd := func(t clusterapi.Transfer) bool {
 		if d.goal.GivenUp[s.name] && (d.gone(t.From) || d.gone(t.To)) {
 			return false
 		}
 		return !d.lost[t.From] && !d.lost[t.To]
-	})
+	}
+	return s.frozen == "" && !slices.ContainsFunc(s.Transfers, willEnd)
 }
 
 // gone reports whether the peer is away and not expected back.
@@ -60,7 +61,8 @@ func (d *draft) replaceLost() {
 // every target has a copy, one of which replaces another: then there are enough without the lost one.
 func (d *draft) replaceable(s *shard) bool {
 	lacks := func(id clusterapi.PeerID) bool { _, holds := s.On(id); return !holds }
-	return s.keyed && d.goal.Repair && len(s.Transfers) == 0 && d.kept(s) < min(d.wanted(s), len(d.targets)) && slices.ContainsFunc(d.targets, lacks)
+	mayCopy := s.keyed && d.goal.Repair && len(s.Transfers) == 0
+	return mayCopy && d.kept(s) < min(d.wanted(s), len(d.targets)) && slices.ContainsFunc(d.targets, lacks)
 }
 
 // giveUp abandons the copies of a shard that has no Active copy on a live peer, if a person has accepted that and no

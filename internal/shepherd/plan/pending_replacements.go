@@ -123,7 +123,8 @@ func (made PendingReplacements) Settle(p topology.ClusterState, busy func(ShardN
 	settled := false
 	for name := range made {
 		shard, found := p.Shard(name.Collection, name.Shard)
-		if busy(name) || found && (!shard.Agreed || len(shard.Transfers) > 0) || len(made.groups(name, shard.Replicas)) > 0 {
+		changing := found && (!shard.Agreed || len(shard.Transfers) > 0)
+		if busy(name) || changing || len(made.groups(name, shard.Replicas)) > 0 {
 			continue
 		}
 		settled = true

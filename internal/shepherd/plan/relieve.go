@@ -42,10 +42,8 @@ func (d *draft) relieve() {
 
 // replaced reports whether another copy that lasts was made to replace the one on the peer.
 func (d *draft) replaced(s *shard, id clusterapi.PeerID) bool {
+	lasts := func(other clusterapi.PeerID) bool { return other != id && d.serves(s, other) && d.staying(other) }
 	return slices.ContainsFunc(d.surplus(s), func(group []clusterapi.PeerID) bool {
-		return slices.Contains(group, id) && slices.ContainsFunc(group, func(other clusterapi.PeerID) bool {
-			r, _ := s.On(other)
-			return other != id && r.State == clusterapi.Active && d.live[other] && d.staying(other)
-		})
+		return slices.Contains(group, id) && slices.ContainsFunc(group, lasts)
 	})
 }

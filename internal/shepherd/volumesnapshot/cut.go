@@ -36,6 +36,11 @@ func cutOf(p topology.ClusterState, pods int) (Cut, error) {
 	if ordinal := slices.Index(cut.Peers, 0); ordinal >= 0 {
 		return Cut{}, fmt.Errorf("pod %d has not joined the cluster", ordinal)
 	}
+	return cut.withPoints(p)
+}
+
+// withPoints adds the points of all shards, or says which one is not at rest.
+func (cut Cut) withPoints(p topology.ClusterState) (Cut, error) {
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			points, err := pointsAtRest(p, c, s)

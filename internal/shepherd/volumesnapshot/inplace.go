@@ -1,7 +1,6 @@
 package volumesnapshot
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,10 +53,14 @@ func (c Client) vacate(ctx context.Context, o RestoreOptions, old []kube.Volume)
 			return fmt.Errorf("deleting claim %s: %w", name, err)
 		}
 		return wait.Until(ctx, "the deletion of claim "+name, wait.Options{Every: poll}, func(ctx context.Context) error {
-			if _, err := claims.Get(ctx, name, metav1.GetOptions{}); !o.DryRun && !kube.IsNotFound(err) {
-				return cmp.Or(err, errors.New("a pod still uses it: repeat the command when that is gone"))
+			_, err := claims.Get(ctx, name, metav1.GetOptions{})
+			if o.DryRun || kube.IsNotFound(err) {
+				return nil
 			}
-			return nil
+			if err != nil {
+				return err
+			}
+			return errors.New("a pod still uses it: repeat the command when that is gone")
 		})
 	})
 }

@@ -28,7 +28,8 @@ func (c Client) Prune(ctx context.Context, o PruneOptions) (kept int, deleted []
 		if err != nil {
 			return 0, nil, err
 		}
-		if set.accepted = true; !o.DryRun {
+		set.accepted = true
+		if !o.DryRun {
 			if err := c.mark(ctx, *set, nil, map[string]string{annotationAccepted: "true"}); err != nil {
 				return 0, nil, err
 			}
@@ -39,17 +40,18 @@ func (c Client) Prune(ctx context.Context, o PruneOptions) (kept int, deleted []
 		return 0, nil, err
 	}
 	for _, set := range sets {
-		switch {
-		case slices.Contains(doomed, set.ID):
-			if !o.DryRun {
-				if err := c.delete(ctx, set); err != nil {
-					return kept, deleted, err
-				}
+		if !slices.Contains(doomed, set.ID) {
+			if set.Complete {
+				kept++
 			}
-			deleted = append(deleted, set.ID)
-		case set.Complete:
-			kept++
+			continue
 		}
+		if !o.DryRun {
+			if err := c.delete(ctx, set); err != nil {
+				return kept, deleted, err
+			}
+		}
+		deleted = append(deleted, set.ID)
 	}
 	return kept, deleted, nil
 }
