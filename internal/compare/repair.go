@@ -102,15 +102,18 @@ func (s Saved) rewrite(ctx context.Context, shardKey json.RawMessage, id cluster
 	return right.Rewrite(ctx, s.Collection, shardKey, found[0])
 }
 
-// Overwrite streams the records of one replica onto another, by their indexes, and waits until all replicas are Active. The
-// server writes only the points that differ, and deletes those that the source lacks.
-func (r Report) Overwrite(ctx context.Context, cluster Cluster, right, wrong int) error {
+// Overwrite begins to stream the records of one replica onto another, by their indexes. The server writes only the points
+// that differ, and deletes those that the source lacks.
+func (r Report) Overwrite(ctx context.Context, right, wrong int) error {
 	from, to := r.Replicas[right], r.Replicas[wrong]
 	request, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	if err := from.client.ReplicateShard(request, r.Collection, r.Shard, from.Peer, to.Peer, clusterapi.StreamRecords); err != nil {
-		return err
-	}
+	return from.client.ReplicateShard(request, r.Collection, r.Shard, from.Peer, to.Peer, clusterapi.StreamRecords)
+}
+
+// AwaitTransfer waits until the transfer to a replica has ended, and all replicas are Active.
+func (r Report) AwaitTransfer(ctx context.Context, cluster Cluster, receiver int) error {
+	to := r.Replicas[receiver]
 	for {
 		err := wait.Sleep(ctx, time.Second)
 		if err == nil {

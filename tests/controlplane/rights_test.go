@@ -84,6 +84,7 @@ func needsOfTend(d *deployment) []need {
 		{verb: "patch", resource: "persistentvolumeclaims", names: allClaims(d), by: "kube.Client.Grow"},
 		{verb: "delete", resource: "pods", names: pods, by: "kube.Client.DeletePod"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Holder"},
+		{verb: "update", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Take"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
 		{verb: "update", resource: "leases.coordination.k8s.io", names: own, by: "kube.Client.Lead"},
 		{verb: "create", resource: "leases.coordination.k8s.io", by: "kube.Client.CreateLeases"},

@@ -66,11 +66,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # The holder of the stop permit, for `shepherd status`.
+  # The stop permit, which a repair holds while it begins.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [{{ include "qdrant.shepherd.permit.name" . | quote }}]
-    verbs: [get]
+    verbs: [get, update]
   # The state for the admission policy, and the entries that people set.
   - apiGroups: [""]
     resources: [configmaps]

@@ -57,6 +57,8 @@ type Actor struct {
 	Method string
 	// Look returns a new picture, for changes that must not depend on the picture of the plan.
 	Look func(context.Context) topology.ClusterState
+	// Permit keeps pods from stopping while a repair begins.
+	Permit Permit
 	// Allowed is called right before each change and returns an error to prevent it, for example after the leader's
 	// Lease is lost.
 	Allowed func(context.Context) error
@@ -82,6 +84,9 @@ func (a *Actor) Begin(ctx context.Context, p topology.ClusterState, m plan.Move)
 			return fmt.Errorf("%s: %w: %s", act, ErrNotYet, why)
 		}
 		send = func(ctx context.Context, to Cluster, m plan.Move) error { return to.ForgetPeer(ctx, m.From) }
+	}
+	if m.Overwrites {
+		send = a.sendRepair
 	}
 	err = a.change(ctx, callTimeout, func(ctx context.Context) error { return send(ctx, a.Cluster(asked), m) })
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
@@ -23,10 +24,14 @@ type repairOptions struct {
 	replicaFlags
 	from, save string
 	saveOnly   bool
+	// release names the stop permit.
+	release releaseFlags
 }
 
 func (o *repairOptions) addFlags(f *flags) {
 	f.include(&o.replicaFlags)
+	f.StringVar(&o.release.namespace, "namespace", "", "namespace of the release")
+	f.StringVar(&o.release.lease, "lease", "", "Lease of the stop permit, which keeps pods from stopping while a transfer begins")
 	f.must(&o.from, "from", "pod, peer id or URL of the replica with the correct data; of several, separated by commas, each shard takes the first that has it")
 	f.must(&o.save, "save", "new file for all versions of the differing points; - is standard output")
 	f.BoolVar(&o.saveOnly, "save-only", false, "write the file, and change nothing")
@@ -42,6 +47,13 @@ func (o *repairOptions) run(ctx context.Context, s *session, args []string) erro
 	}
 	// Standard output may be the file.
 	r := repair{repairOptions: o, cluster: cluster, progress: s.Err}
+	if o.release.lease != "" && len(o.urls) == 0 {
+		client, err := o.release.kube(s)
+		if err != nil {
+			return err
+		}
+		r.permit = client.Permit()
+	}
 	var differing []compare.Saved
 	err = writeNew(o.save, s.Out, func(to io.Writer) (err error) {
 		differing, err = r.saveAll(ctx, shards, to)
@@ -66,6 +78,8 @@ type repair struct {
 	*repairOptions
 	cluster  clusterclient.Cluster
 	progress io.Writer
+	// permit is nil outside a release.
+	permit act.Permit
 }
 
 func (r repair) say(text string) { _, _ = io.WriteString(r.progress, text) }
@@ -148,11 +162,27 @@ func (r repair) mend(ctx context.Context, saved compare.Saved, wholeReplicas boo
 	}
 	for _, i := range saved.Wrong {
 		r.say(fmt.Sprintf("overwriting the replica on %s\n", r.replicaName(saved.Replicas[i])))
-		if err := saved.Overwrite(ctx, r.cluster, saved.Right, i); err != nil {
+		if err := r.overwrite(ctx, saved, i); err != nil {
+			return err
+		}
+		if err := saved.AwaitTransfer(ctx, r.cluster, i); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// overwrite begins the transfer onto a wrong replica, unless a pod restarts.
+func (r repair) overwrite(ctx context.Context, saved compare.Saved, wrong int) error {
+	request := func() error { return saved.Overwrite(ctx, saved.Right, wrong) }
+	if r.permit == nil {
+		return request()
+	}
+	err := act.ExcludingStops(ctx, r.permit, "shepherd repair", request)
+	if errors.Is(err, act.ErrNotYet) {
+		return fmt.Errorf("repairing shard %s: %w; run the command again when all pods are ready", saved.Report, err)
+	}
+	return err
 }
 
 // rewrite rewrites the differing points, unless that could change or lose other data.

@@ -166,6 +166,7 @@ func (o *tendOptions) snapshotMonitor(s *session, client *kube.Client, registry 
 func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kube.Client, events *kube.Recorder, registry prometheus.Registerer, checks *featurecheck.Keeper) reconciler {
 	l := o.loop
 	l.Store, l.Events, l.Registerer, l.Log = client, events, registry, s.log
+	l.Permit = client.Permit()
 	l.Pod, l.Ordinals, l.Settings = client.Names().Pod, o.replicasLimit, o.settings
 	l.Peer = func(pod string) tend.Peer { return featurecheck.Peer{Client: peers.Client(pod), Keeper: checks} }
 	l.Copying = func() bool { return o.backups.Busy() || o.snapshots.Busy() }

@@ -116,6 +116,19 @@ func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
 	t.Logf("%d updates; repaired: %t", updates, strings.Contains(b.logged(), "why=repair"))
 }
 
+func TestARepairWaitsForAPodThatMayStop(t *testing.T) {
+	b := newBusyPair(t)
+	b.options.Method, b.stopping = clusterapi.Snapshot, "q-1"
+	b.scale(1)
+	b.run(b.options)
+	b.await("the wait", func() bool { return strings.Contains(b.logged(), "q-1 holds the stop permit") })
+	assert.Equal(t, busytest.Written, b.points(0), "the replica still serves")
+
+	b.edit(func() { b.stopping = "" })
+	b.await("the drop of the source", func() bool { return b.points(1) < 0 })
+	assert.Equal(t, busytest.Live, b.points(0), "the wait has not used up the one attempt")
+}
+
 func TestWithoutRepairsTheSourceStays(t *testing.T) {
 	slowtest.Skip(t)
 	b := newBusyPair(t)

@@ -54,17 +54,18 @@ type fixture struct {
 	cluster  *qdranttest.Cluster
 	registry *prometheus.Registry
 
-	mu      sync.Mutex
-	set     kube.StatefulSet
-	pods    map[int]kube.Pod
-	claims  map[int]kube.Claim
-	volumes []kube.Volume
-	nodes   map[int]kube.Node // of local volumes, by ordinal
-	state   map[string]string
-	wish    int // of the autoscaler
-	events  []string
-	log     strings.Builder
-	away    error
+	mu       sync.Mutex
+	set      kube.StatefulSet
+	pods     map[int]kube.Pod
+	claims   map[int]kube.Claim
+	volumes  []kube.Volume
+	nodes    map[int]kube.Node // of local volumes, by ordinal
+	state    map[string]string
+	stopping string // the pod that holds the stop permit
+	wish     int    // of the autoscaler
+	events   []string
+	log      strings.Builder
+	away     error
 	// lingering keeps a deleted pod until the test ends it.
 	lingering bool
 	changes   int
@@ -287,9 +288,17 @@ func (w *fixture) Event(_ context.Context, _ bool, reason, message string) error
 	return nil
 }
 
+func (w *fixture) Take(context.Context, string, time.Duration) (bool, string, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.stopping == "", w.stopping, w.away
+}
+
+func (w *fixture) Release(context.Context, string) error { return nil }
+
 func (w *fixture) options() Options {
 	return Options{
-		Kubernetes: counted{w}, Store: w, Events: w,
+		Kubernetes: counted{w}, Store: w, Events: w, Permit: w,
 		Peer:     w.peer,
 		Pod:      func(ordinal int) string { return fmt.Sprintf("q-%d", ordinal) },
 		Settings: decide.Settings{Strategy: plan.Count, Limit: 1},

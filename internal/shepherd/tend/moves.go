@@ -50,6 +50,10 @@ func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) 
 		l.reporter.say(ctx, subject{aboutLoop, "halt"}, slog.LevelWarn, err.Error())
 		return false
 	case errors.Is(err, act.ErrNotYet):
+		if m.Kind == plan.ReplicateShard && m.Overwrites {
+			// The next tend would take the stored request for the one attempt. The next observation stores this too.
+			_ = l.storeComparisons(ctx, *l.comparisons)
+		}
 		if l.executor.retries.failed(subjectOf(m), now) >= l.options.MaxBackoff {
 			l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, "still refused: "+err.Error())
 		}

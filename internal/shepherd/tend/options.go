@@ -69,6 +69,7 @@ type Options struct {
 	Kubernetes Kubernetes
 	Store      Store
 	Events     Recorder
+	Permit     act.Permit
 	Peer       func(pod string) Peer
 	// Pod returns the name of the pod of an ordinal.
 	Pod func(ordinal int) string

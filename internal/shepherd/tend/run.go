@@ -84,7 +84,7 @@ func newLoop(options Options) (l *loop, err error) {
 		retries: newBackoff[subject](o.Backoff, o.MaxBackoff), resyncs: newBackoff[subject](recoverFirst, recoverMost),
 	}
 	l.executor.actor = &act.Actor{
-		Method: o.Method, Allowed: l.executor.allowed,
+		Method: o.Method, Permit: o.Permit, Allowed: l.executor.allowed,
 		Cluster: func(m topology.Member) act.Cluster { return o.Peer(l.pods[m.ID]) },
 		Look: func(ctx context.Context) topology.ClusterState {
 			p, _ := l.observer.Observe(ctx, Targets(l.snapshot, o.Pod, o.Peer))
