@@ -178,28 +178,12 @@ func TestUpdateStrategies(t *testing.T) {
 	t.Run("back_to_RollingUpdate_replaces_what_is_left", func(t *testing.T) {
 		strategy(t, 2, "{type: RollingUpdate}", replaced(2, 0))
 	})
-	// Limits of Kubernetes where pods start side by side. Up to 1.36 a rollout did not wait for a pod that is down at a lower ordinal. From 1.37
-	// on it begins with that pod, and as long as others of the old revision are above it, makes the next one by the old revision too, which it
-	// deletes at once because it is not ready yet: the rollout does not end, or only when that pod was ready sooner than the controller looked.
-	// A rollback ends it.
-	t.Run("a_pod_that_is_down_at_a_lower_ordinal_is_not_waited_for", func(t *testing.T) {
+	// This needs the explicit partition of 0. Without it, Kubernetes recreates the pod from the old revision.
+	t.Run("a_pod_that_is_down_at_a_lower_ordinal_gets_the_new_revision", func(t *testing.T) {
 		d.failPod(t, 0)
 		require.NoError(t, d.upgrade(t, s.with(t, revised(3), "updateStrategy: {}")))
-		seen := map[types.UID]bool{}
-		require.NoError(t, k8s.Poll(t.Context(), timeouts.Patience, "pod 0 to be replaced again and again, or the rollout to end", func(ctx context.Context) error {
-			pod, err := suite.CoreV1().Pods(d.namespace).Get(ctx, d.pod(0), metav1.GetOptions{})
-			if err != nil {
-				return err
-			}
-			seen[pod.UID] = true
-			if len(seen) < 4 && pod.Annotations["revision"] != "3" {
-				return fmt.Errorf("%d pods had the name", len(seen))
-			}
-			return nil
-		}))
-		require.NoError(t, d.helm.Rollback(d.name, 0))
 		d.awaitReady(t, s.replicas)
-		assert.Equal(t, []string{"2", "2", "2"}, d.revisions(t))
+		assert.Equal(t, []string{"3", "3", "3"}, d.revisions(t))
 	})
 }
 

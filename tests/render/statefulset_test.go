@@ -32,7 +32,9 @@ func TestStatefulSet(t *testing.T) {
 		"pods are replaced one at a time, by the API's own default": {want: func(t *testing.T, o chart.Objects) {
 			strategy := o.StatefulSet(t, chart.Fullname).Spec.UpdateStrategy
 			assert.Equal(t, appsv1.RollingUpdateStatefulSetStrategyType, strategy.Type)
-			assert.Nil(t, strategy.RollingUpdate, "maxUnavailable is dropped by API servers whose gate is off, and differs for ever then")
+			require.NotNil(t, strategy.RollingUpdate)
+			assert.Equal(t, ptr.To[int32](0), strategy.RollingUpdate.Partition, "so that a deleted pod is recreated from the new revision")
+			assert.Nil(t, strategy.RollingUpdate.MaxUnavailable, "maxUnavailable is dropped by API servers whose gate is off, and differs for ever then")
 		}},
 		"a partition of 0 is a value": {values: `updateStrategy: {partition: 0}`, want: func(t *testing.T, o chart.Objects) {
 			rolling := o.StatefulSet(t, chart.Fullname).Spec.UpdateStrategy.RollingUpdate

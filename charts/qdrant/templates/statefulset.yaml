@@ -16,9 +16,10 @@ spec:
   {{- end }}
   updateStrategy:
     type: {{ .Values.updateStrategy.type }}
-    {{- if and (eq .Values.updateStrategy.type "RollingUpdate") (not (kindIs "invalid" .Values.updateStrategy.partition)) }}
+    {{- if eq .Values.updateStrategy.type "RollingUpdate" }}
+    {{- /* Without a partition, Kubernetes recreates a deleted pod of a low ordinal from the old revision. */}}
     rollingUpdate:
-      partition: {{ int .Values.updateStrategy.partition }}
+      partition: {{ .Values.updateStrategy.partition | default 0 | int }}
     {{- end }}
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: {{ .Values.persistence.retentionPolicy.whenDeleted }}

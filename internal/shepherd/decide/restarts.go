@@ -36,7 +36,8 @@ func staleStarts(f Snapshot, p topology.ClusterState) []Task {
 }
 
 func stale(f Snapshot, p topology.ClusterState, pod kube.Pod) string {
-	if pod.Crashing && pod.Restarts >= crashRestarts && p.At.Sub(pod.Created) >= crashAge {
+	crashes := pod.Crashing && pod.Restarts >= crashRestarts && p.At.Sub(pod.Created) >= crashAge
+	if crashes && !f.StatefulSet.Outdated(pod) { // CrashLoops decides when a pod may get another revision
 		return fmt.Sprintf("its server has ended %d times", pod.Restarts)
 	}
 	claim, found := f.claim(pod.Ordinal)

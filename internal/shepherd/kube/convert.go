@@ -30,6 +30,11 @@ func readStatefulSet(object *appsv1.StatefulSet) StatefulSet {
 		Paused:   set(object.Annotations[protocol.AnnotationPaused]),
 		Updating: updating(object),
 	}
+	if object.Status.ObservedGeneration >= object.Generation {
+		s.Revision = object.Status.UpdateRevision
+	}
+	s.Partition = partitionOf(object)
+	s.OnDelete = object.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType
 	s.Orphaning = s.Deleting && slices.Contains(object.Finalizers, metav1.FinalizerOrphanDependents)
 	for _, template := range object.Spec.VolumeClaimTemplates {
 		if i := slices.Index(templateNames[:], template.Name); i >= 0 {
@@ -49,15 +54,19 @@ func replicasOf(object *appsv1.StatefulSet) int {
 	return int(*object.Spec.Replicas)
 }
 
+func partitionOf(object *appsv1.StatefulSet) int {
+	update := object.Spec.UpdateStrategy.RollingUpdate
+	if update == nil || update.Partition == nil {
+		return 0
+	}
+	return int(*update.Partition)
+}
+
 // updating reports whether a rollout is in progress: the controller has not seen the latest spec, or a pod is not
 // ready or does not have its revision yet. Pods below a partition keep the old revision.
 func updating(object *appsv1.StatefulSet) bool {
 	status, replicas := object.Status, replicasOf(object)
-	update := object.Spec.UpdateStrategy.RollingUpdate
-	latest := replicas
-	if update != nil && update.Partition != nil {
-		latest = max(0, replicas-int(*update.Partition))
-	}
+	latest := max(0, replicas-partitionOf(object))
 	return status.ObservedGeneration < object.Generation ||
 		int(status.Replicas) != replicas ||
 		int(status.ReadyReplicas) < replicas ||
@@ -69,6 +78,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 		Name:     object.Name,
 		UID:      string(object.UID),
 		Ordinal:  names.Ordinal(object.Name),
+		Revision: object.Labels[appsv1.ControllerRevisionHashLabelKey],
 		Ready:    ready(object),
 		Deleting: object.DeletionTimestamp != nil,
 		Starting: starting(object),

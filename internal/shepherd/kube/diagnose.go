@@ -41,7 +41,7 @@ func diagnoseContainer(pod string, status corev1.ContainerStatus) string {
 	case strings.HasPrefix(waiting.Reason, "CreateContainer"):
 		return fmt.Sprintf("container %s cannot be created (%s); provide what it lacks", status.Name, waiting.Message)
 	case ended != nil && ended.Reason == "OOMKilled":
-		return fmt.Sprintf("container %s ran out of memory; raise its memory limit in the values, and delete the pod", status.Name)
+		return fmt.Sprintf("container %s ran out of memory; raise its memory limit with helm upgrade", status.Name)
 	case ended != nil && ended.ExitCode != 0 && status.State.Running == nil:
 		return fmt.Sprintf("container %s exited with code %d; see kubectl logs %s --container %[1]s", status.Name, ended.ExitCode, pod)
 	}

@@ -58,6 +58,11 @@ type StatefulSet struct {
 	Paused    bool
 	// Updating: some pods are not ready or do not have the latest revision yet.
 	Updating bool
+	// Revision is the latest one; it is empty until the controller has seen the latest spec. Pods below Partition keep theirs,
+	// and with OnDelete all do until somebody deletes them.
+	Revision  string
+	Partition int
+	OnDelete  bool
 	// Templates is an array, so that StatefulSets can be compared. Template finds one.
 	Templates [len(templateNames)]Template
 }
@@ -67,6 +72,7 @@ type Pod struct {
 	Name     string
 	UID      string
 	OwnerUID string // of the StatefulSet that owns the pod; empty for an orphan
+	Revision string
 	Ordinal  int
 	Ready    bool
 	Deleting bool

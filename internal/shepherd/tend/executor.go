@@ -34,6 +34,7 @@ const (
 	aboutPeer               // the removal or the resync of a peer
 	aboutTask               // a task, by its text
 	aboutGrowth             // likewise
+	aboutCrash              // likewise
 	aboutState              // a part of the state ConfigMap
 	aboutServer             // the server of a pod
 	aboutNotes              // the notes with one reason

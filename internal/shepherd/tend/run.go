@@ -120,6 +120,8 @@ func (l *loop) reconcile(ctx context.Context) time.Duration {
 		return l.options.Interval
 	}
 	l.executor.grow(ctx, p, decide.Growth(l.snapshot, l.options.Settings))
+	crashLoops := decide.CrashLoops(l.snapshot, p)
+	l.executor.do(ctx, p, aboutCrash, crashLoops, crashLoops)
 	if d.Held != "" {
 		l.held(ctx, p, d)
 		l.reporter.recordPlan(ctx, d)

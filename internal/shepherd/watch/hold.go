@@ -24,6 +24,8 @@ type stop struct {
 	fenced bool
 	// wereOnly is StopCase.WereOnly.
 	wereOnly map[plan.ShardName]bool
+	// crashLoops is StopCase.CrashLoops.
+	crashLoops []string
 	// permitted is true if the pod holds the stop permit, which it last took at renewed.
 	permitted bool
 	renewed   time.Time
@@ -189,7 +191,7 @@ func (w *watcher) reportHold(ctx context.Context, s *stop, c StopCase, v StopVer
 		return
 	}
 	longest := c.lastMoment()
-	if slices.Contains([]Reason{ForShards, ForVoters, ForTrial, ForCopies}, v.Reason) {
+	if slices.Contains([]Reason{ForShards, ForVoters, ForTrial, ForCrashLoop, ForCopies}, v.Reason) {
 		longest = c.waiver()
 	}
 	var beginBy time.Time
@@ -245,6 +247,9 @@ func (w *watcher) gather(ctx context.Context, s *stop, reports bool) StopCase {
 	case s.looked.IsZero() && time.Since(s.picture.At) >= w.listsEvery():
 		s.picture = w.lookAtLists(ctx)
 	}
+	if err == nil {
+		s.crashLoops = noteCrashLoops(s.crashLoops, s.told.set, w.lookAtSilentPods(ctx, s))
+	}
 	seen, _ := w.seen()
 	now := time.Now()
 	fenced, _ := w.fence.Fenced()
@@ -254,7 +259,7 @@ func (w *watcher) gather(ctx context.Context, s *stop, reports bool) StopCase {
 	}
 	noteOnlyReplicas(s.wereOnly, s.picture, seen.self.Peer)
 	return StopCase{
-		Fenced: s.fenced, WereOnly: s.wereOnly,
+		Fenced: s.fenced, WereOnly: s.wereOnly, CrashLoops: s.crashLoops,
 		Held:    now.Sub(s.began),
 		Limits:  w.options.limits(),
 		Pod:     w.options.Pod,

@@ -27,9 +27,17 @@ func (c StopCase) waitsForPeers() StopVerdict {
 	if why := c.noMajority(); why != "" {
 		return hold(ForVoters, "%s", why)
 	}
+	if len(c.CrashLoops) > 0 {
+		return hold(ForCrashLoop, "%s crashed on the old revision, and must run on the new one first", some(c.CrashLoops))
+	}
 	if why := c.onTrial(); why != "" {
 		return hold(ForTrial, "%s", why)
 	}
+	return c.permitted()
+}
+
+// permitted returns the release of a stop that needs nothing but the permit.
+func (c StopCase) permitted() StopVerdict {
 	for _, r := range c.Picture.Replicas(c.Self.Peer) {
 		if shard, _ := c.Picture.Shard(r.Collection, r.Shard); len(shard.Replicas) == 1 {
 			return release(Permitted, "this pod holds the stop permit; its shards with one replica got no temporary one within rollout.temporaryReplicas, and are unavailable until it is back")

@@ -68,6 +68,7 @@ func TestMayStop(t *testing.T) {
 		{name: "the peer with the other copy does not report its shards", edits: []edit{picture(well().change(1, func(v *topology.View) { v.StateErr = errors.New("busy") }))},
 			reason: ForShards},
 
+		{name: "a crashing pod is replaced first", edits: []edit{permitted, func(c *StopCase) { c.CrashLoops = []string{"q-4"} }}, reason: ForCrashLoop},
 		{name: "the first server of another version has just started", edits: []edit{permitted, picture(well().version(2, "1.19.0", 20*time.Second))}, reason: ForTrial},
 		{name: "and has run for a while", edits: []edit{permitted, picture(well().version(2, "1.19.0", 40*time.Second))}, release: true, reason: Permitted},
 		{name: "and is not the only one", edits: []edit{permitted, picture(well().version(2, "1.19.0", time.Minute).version(1, "1.19.0", time.Second))},
