@@ -132,7 +132,7 @@ var mistakes = map[string]refusal{
 	"a skipped version of the server": {live: running("docker.io/qdrant/qdrant:v1.17.1-unprivileged"),
 		want: []string{"image.tag: Qdrant 1.17.1 runs now, and an upgrade to 1.19.0 would skip a minor version", "; set image.tag to the latest patch of 1.18 first"}},
 	"two versions of the server back": {values: `image: {tag: v1.18.3}`, live: running("registry:5000/qdrant:v1.20.1@sha256:" + strings.Repeat("ab", 32)),
-		want: []string{"image.tag: Qdrant 1.20.1 runs now, and cannot go back to 1.18.3", "; set image.tag to the version that runs, or restore a snapshot"}},
+		want: []string{"image.tag: Qdrant 1.20.1 runs now, and cannot go back to 1.18.3", "; set image.tag to the version that runs, or restore a backup"}},
 	"a margin above the limit": {values: `quotas: {enabled: true, maxDiskUsagePercent: 5, releaseMarginPercent: 5}`,
 		want: []string{"quotas.releaseMarginPercent: 5 is not less than quotas.maxDiskUsagePercent (5)", "; lower it"}},
 	"a port in the environment": {values: `extraEnv: [{name: QDRANT__SERVICE__HTTP_PORT, value: "80"}]`,

@@ -219,7 +219,7 @@ groups:
           description: Requests that need this shard fail.
           runbook: >-
             GET /collections/<name>/cluster shows the shard. Start the peer that holds it, or restore the collection
-            from a snapshot.
+            from a backup.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantShardUnavailable.md
 
       # Every peer exports the same number for the whole cluster, so use max instead of sum. "dead" in the metric name

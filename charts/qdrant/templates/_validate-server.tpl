@@ -21,7 +21,7 @@
 {{- if gt $steps 1 -}}
 {{- $wrong = append $wrong (printf "image.tag: Qdrant %s runs now, and an upgrade to %s would skip a minor version, which can lose data; set image.tag to the latest patch of %d.%d first" . $new.Original $running.Major (add1 $running.Minor)) -}}
 {{- else if lt $steps -1 -}}
-{{- $wrong = append $wrong (printf "image.tag: Qdrant %s runs now, and cannot go back to %s, which is more than one minor version older; set image.tag to the version that runs, or restore a snapshot into a new release" . $new.Original) -}}
+{{- $wrong = append $wrong (printf "image.tag: Qdrant %s runs now, and cannot go back to %s, which is more than one minor version older; set image.tag to the version that runs, or restore a backup into a new release" . $new.Original) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

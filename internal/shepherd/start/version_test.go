@@ -35,7 +35,7 @@ func TestVersions(t *testing.T) {
 		{name: "turned back in the middle", server: "1.18.3", others: "1.18.3", marks: map[int]string{2: "1.18"}},
 		{name: "turned back when the first pod is left", server: "1.18.3", others: "1.19.0", marks: map[int]string{2: "1.18"}},
 		{name: "turned back when all were upgraded", server: "1.18.3", others: "1.19.0", marks: map[int]string{0: "1.19", 1: "1.19", 2: "1.19"}, why: "claim qdrant-storage-q-2 says that the whole cluster has run with Qdrant 1.19"},
-		{name: "the mark of this claim is gone, and others have it", server: "1.18.3", others: "1.19.0", marks: map[int]string{1: "1.19"}, why: "set image.tag to 1.19 again, or restore a snapshot into a new release of 1.18"},
+		{name: "the mark of this claim is gone, and others have it", server: "1.18.3", others: "1.19.0", marks: map[int]string{1: "1.19"}, why: "set image.tag to 1.19 again, or restore a backup into a new release of 1.18"},
 		{name: "a version that nobody knows", server: "mine", others: "1.17.0", marks: map[int]string{2: "1.19"}},
 		{name: "a peer is two minor versions older", server: "1.19.0", others: "1.17.1", why: "peer 1001 (q-0) runs Qdrant 1.17, and servers that are more than one minor version apart do not work together: set image.tag to the latest patch of 1.18 first"},
 		{name: "the data is two minor versions older", server: "1.19.0", others: "1.18.3", marks: map[int]string{2: "1.17"}, why: "set image.tag to the latest patch of 1.18 first"},

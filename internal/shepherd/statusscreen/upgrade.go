@@ -121,7 +121,7 @@ func path(to serverversion.Minor, f decide.Snapshot, p topology.ClusterState) []
 	}
 	for _, claim := range f.Claims {
 		if to.Compare(claim.Version) < 0 {
-			return findings(Never, fmt.Sprintf("the data has been used with Qdrant %s, and an older server does not start on it: restore a snapshot into a new release of %s", claim.Version, to))
+			return findings(Never, fmt.Sprintf("the data has been used with Qdrant %s, and an older server does not start on it: restore a backup into a new release of %s", claim.Version, to))
 		}
 	}
 	var list []Finding
@@ -135,7 +135,7 @@ func path(to serverversion.Minor, f decide.Snapshot, p topology.ClusterState) []
 		return findings(Never, fmt.Sprintf("the oldest version that is supported is %s", serverversion.Oldest))
 	}
 	if slices.ContainsFunc(f.Claims, func(c kube.Claim) bool { return c.Version.Known() && c.Version.Compare(to) < 0 }) {
-		list = append(list, findings(Cost, "after the upgrade, you can go back only with a snapshot: create one of each collection now")...)
+		list = append(list, findings(Cost, "after the upgrade, you can go back only by a restore: take a backup or a set of volume snapshots now")...)
 	}
 	return list
 }

@@ -31,7 +31,7 @@ func TestUpgradeThatCanBegin(t *testing.T) {
 	assert.Equal(t, `from Qdrant 1.18.3 to v1.19.0-unprivileged
 
 RESULT  CHECK     FINDING
-note    version   after the upgrade, you can go back only with a snapshot: create one of each collection now
+note    version   after the upgrade, you can go back only by a restore: take a backup or a set of volume snapshots now
 ok      quorum    a majority remains while any one pod restarts
 ok      pods      all are ready, and no rollout is under way
 ok      shards    all are whole, and none is being transferred
