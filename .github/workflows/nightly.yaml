@@ -82,8 +82,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The newest patch of the default version, and the next minor version.
-        tag: [v1.19.2, v1.20.0]
+        # The newest patch of the default version, and that of the next minor version.
+        tag: [v1.19.2, v1.20.3]
     env:
       SUITE: core,backups,recovery,standby
       FULL: 1

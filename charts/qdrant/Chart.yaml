@@ -23,8 +23,10 @@ maintainers:
 annotations:
   # The oldest minor version of Qdrant that the chart and shepherd support; appVersion is the newest.
   qdrant-shepherd.io/oldest-server: "1.18"
-  # The newest patch of appVersion's minor version, which the notes recommend and the nightly workflow runs.
+  # The newest patches of appVersion's minor version and of the next one. The notes and `make install` recommend them, and
+  # the nightly workflow runs them.
   qdrant-shepherd.io/newest-patch: "1.19.2"
+  qdrant-shepherd.io/newest-untested-patch: "1.20.3"
   artifacthub.io/category: database
   artifacthub.io/license: Apache-2.0
   artifacthub.io/prerelease: "false"

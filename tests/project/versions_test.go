@@ -77,6 +77,8 @@ func TestTheNewestPatchIsRecommendedAndRunEveryNight(t *testing.T) {
 	tags := regexp.MustCompile(`tag: \[v(.*), v(.*)\]`).FindStringSubmatch(read(t, ".github/workflows/nightly.yaml"))
 	require.NotNil(t, tags)
 	assert.Equal(t, patch[1], tags[1])
+	assert.Contains(t, read(t, "charts/qdrant/Chart.yaml"), `newest-untested-patch: "`+tags[2]+`"`)
+	assert.Contains(t, read(t, "docs/operations/upgrade.md"), "tag: v"+tags[2])
 	assert.True(t, serverversion.Parse(tags[2]).Next(), "%s is not the next minor version", tags[2])
 }
 

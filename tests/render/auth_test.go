@@ -62,6 +62,6 @@ func TestAPIKeys(t *testing.T) {
 // A key that is asked for between peers has to be there before.
 func TestInternalAuth(t *testing.T) {
 	t.Parallel()
-	_, found := chart.At(chart.Render(t, `auth: {existingSecret: s}`).Config(t), "service.enforce_internal_auth")
-	assert.False(t, found, "off until every peer has the key")
+	enforced, _ := chart.At(chart.Render(t, `auth: {existingSecret: s}`).Config(t), "service.enforce_internal_auth")
+	assert.Equal(t, false, enforced, "off until every peer has the key, although Qdrant 1.20 has it on by default")
 }

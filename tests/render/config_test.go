@@ -177,7 +177,7 @@ func TestNullLeavesTheServersDefault(t *testing.T) {
 	t.Parallel()
 	config := chart.Render(t, ``).Config(t)
 	for _, path := range []string{
-		"service.slow_query_secs", "service.enforce_internal_auth", "service.metrics_prefix", "tls", "audit",
+		"service.slow_query_secs", "service.metrics_prefix", "tls", "audit",
 		"cluster.grpc_timeout_ms", "cluster.connection_timeout_ms", "storage.update_concurrency",
 		"storage.performance.update_rate_limit", "storage.performance.search_timeout_sec",
 		"storage.performance.incoming_shard_transfers_limit", "storage.performance.outgoing_shard_transfers_limit",

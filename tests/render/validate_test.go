@@ -18,6 +18,7 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
+	"a setting of a newer server":      {values: `config: {storage: {snapshots_config: {snapshots_storage: gcs}}}`, want: []string{"image.tag: ", "gcs"}},
 	"an empty auth section":            {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
 	"a token without a key or rights":  {values: `auth: {tokens: {shop: {}}}`, want: []string{"auth.tokens: are signed", "auth.tokens.shop.collections: is empty"}},
 	"a token that cannot be delivered": {values: `{shepherd: {tend: {dryRun: true}}, auth: {tokens: {My_App: {lifetime: 5m}}}}`, want: []string{"auth.tokens.My_App: ", "auth.tokens.My_App.lifetime: ", "shepherd.tend.dryRun: "}},
@@ -212,6 +213,19 @@ func TestServersThatMayFollow(t *testing.T) {
 		"a tag that is no version, likewise": {"docker.io/qdrant/qdrant:v1.16.0", `image: {tag: mine}`},
 	}, func(t *testing.T, c struct{ now, values string }) {
 		chart.Render(t, c.values, chart.Live(t, running(c.now)...), chart.Upgrade())
+	})
+}
+
+func TestSettingsOfTheNextMinorVersionRender(t *testing.T) {
+	t.Parallel()
+	config := chart.Render(t, `
+image: {tag: v1.20.3, allowUntestedMinor: "1.20"}
+collection: {quantization: {turbo: {bits: bits8}}}
+config: {storage: {snapshots_config: {snapshots_storage: gcs}}}
+`).Config(t)
+	assert.Subset(t, flat("storage", config["storage"]), map[string]any{
+		"storage.collection.quantization.turbo.bits": "bits8",
+		"storage.snapshots_config.snapshots_storage": "gcs",
 	})
 }
 

@@ -109,6 +109,10 @@ func (i installer) chooseValues(ctx context.Context) (plan, error) {
 		return p, err
 	}
 	p.values = valuesToInstall(existing, ofFiles)
+	p.server, err = describeServer("charts/qdrant/Chart.yaml", p.values)
+	if err != nil {
+		return p, err
+	}
 	p.settings, err = p.values.Settings()
 	return p, err
 }

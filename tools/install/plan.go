@@ -178,6 +178,7 @@ type plan struct {
 	settings         preflight.Settings
 	keys             keysPlan
 	reusedClaims     int
+	server           string
 }
 
 func (p plan) text(o options, cluster kubeContext) string {
@@ -187,6 +188,7 @@ func (p plan) text(o options, cluster kubeContext) string {
 	line("context", cluster.name+" at "+cluster.server)
 	line("namespace", o.namespace)
 	line("publish", fmt.Sprintf("the chart, and shepherd for %s, to %s", strings.Join(p.platforms, " and "), o.registry))
+	line("Qdrant", p.server)
 	line("API keys", p.keys.text)
 	if p.reusedClaims > 0 {
 		line("data", fmt.Sprintf("reuses %d claims of an earlier release", p.reusedClaims))

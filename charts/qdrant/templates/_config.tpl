@@ -113,7 +113,7 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "service.enable_static_content" $v.server.dashboard)
   (list "service.slow_query_secs" $v.server.slowQuerySecs)
   (list "service.enable_tls" $tls)
-  (list "service.enforce_internal_auth" ($v.auth.enforceInternal | ternary true nil))
+  (list "service.enforce_internal_auth" $v.auth.enforceInternal)
   (list "tls.cert" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.certKey) nil))
   (list "tls.key" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.keyKey) nil))
   (list "tls.ca_cert" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.caKey) nil))

@@ -32,6 +32,11 @@
 {{- if gt (len $methods) 1 -}}
 {{- $wrong = append $wrong (printf "collection.quantization: the server uses only one method, and there are %s; set all but one to null" (join " and " $methods)) -}}
 {{- end -}}
+{{- if semverCompare "<1.20" (include "qdrant.serverVersion" . | default "1.20") -}}
+{{- range regexFindAll `"(bits":"bits8|snapshots_storage":"(gcs|azure))"` (toJson (list $v.collection.quantization $v.config)) -1 -}}
+{{- $wrong = append $wrong (printf "image.tag: a server before Qdrant 1.20 exits on the setting %s; remove it, or set image.tag to 1.20" .) -}}
+{{- end -}}
+{{- end -}}
 {{- if kindIs "invalid" $v.strictMode.enabled -}}
 {{- range $key, $value := $v.strictMode -}}
 {{- if not (kindIs "invalid" $value) -}}

@@ -6,6 +6,7 @@ import (
 )
 
 // The server exits if a setting has a wrong type or an unknown word. It ignores keys that it does not know, and so do these schemas.
+// The words include those of the next minor version, which qdrant.validate.server refuses for older servers.
 
 // oneOf accepts some words, and null.
 func oneOf(words string) *node {
@@ -29,7 +30,7 @@ func quantization() *node {
 		"scalar":  method(map[string]*node{"type": oneOf("int8"), "quantile": {Type: types{"number", "null"}}}, "type"),
 		"product": method(map[string]*node{"compression": oneOf("x4 x8 x16 x32 x64")}, "compression"),
 		"binary":  method(map[string]*node{"encoding": oneOf("one_bit two_bits one_and_half_bits"), "query_encoding": oneOf("default binary scalar4bits scalar8bits")}),
-		"turbo":   method(map[string]*node{"bits": oneOf("bits1 bits1_5 bits2 bits4")}),
+		"turbo":   method(map[string]*node{"bits": oneOf("bits1 bits1_5 bits2 bits4 bits8")}),
 	}}
 }
 
@@ -46,7 +47,7 @@ var serverWords = map[string]string{
 	"storage.payload.memory":                     memoryTiers,
 	"storage.performance.io_uring":               "auto disabled",
 	"storage.shard_transfer_method":              "stream_records snapshot wal_delta resharding_stream_records",
-	"storage.snapshots_config.snapshots_storage": "local s3",
+	"storage.snapshots_config.snapshots_storage": "local s3 gcs azure",
 }
 
 // serverScalars has the other settings of src/settings.rs, by section and type.
