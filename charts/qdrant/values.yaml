@@ -100,8 +100,11 @@ replicas: 3
 
 # -- Communication between peers.
 cluster:
-  # -- Enable distributed mode. Without it, the server is a single node that cannot be scaled out.
+  # -- Enable distributed mode. Without it, the server is a single node that cannot be scaled out. Do not turn it
+  # on for a release that has data: move the data to a new release (docs/operations/cluster-mode.md).
   enabled: true
+  # -- Start in cluster mode on collections that were created without it. Qdrant can erase such a collection later.
+  allowUnclusteredData: false
   # -- Milliseconds between two ticks of the consensus. Peers replace the leader after 20 to 40 ticks without a message
   # from it. Use the same value on every peer.
   # @min: 10

@@ -18,6 +18,8 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
+	"cluster mode for an existing release": {live: []metav1.Object{chart.LiveConfigMap("cluster: {enabled: false}")},
+		want: []string{"cluster.enabled: ", "restore a backup into a new release", "cluster.allowUnclusteredData=true"}},
 	"a setting of a newer server":      {values: `config: {storage: {snapshots_config: {snapshots_storage: gcs}}}`, want: []string{"image.tag: ", "gcs"}},
 	"an empty auth section":            {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
 	"a token without a key or rights":  {values: `auth: {tokens: {shop: {}}}`, want: []string{"auth.tokens: are signed", "auth.tokens.shop.collections: is empty"}},
@@ -33,7 +35,7 @@ var mistakes = map[string]refusal{
 		want: []string{"podLabels: the label app.kubernetes.io/instance ", "; remove it"}},
 	"labels of the selector on claims": {values: `persistence: {data: {labels: {app: other}}, snapshots: {labels: {app: other}}}`,
 		want: []string{"persistence.data.labels: the label app ", "persistence.snapshots.labels: the label app "}},
-	"servers that are no cluster":   {values: `cluster: {enabled: false}`, want: []string{"cluster.enabled: ", "set cluster.enabled=true or replicas=1"}},
+	"servers that are no cluster":   {values: `cluster: {enabled: false}`, want: []string{"cluster.enabled: ", "set replicas=1, or install a new release"}},
 	"more copies than peers":        {values: `{replicas: 2, collection: {replicationFactor: 3}}`, want: []string{"collection.replicationFactor: ", "set replicas=3 or collection.replicationFactor=2"}},
 	"more acknowledgements":         {values: `collection: {writeConsistencyFactor: 3}`, want: []string{"collection.writeConsistencyFactor: ", "set it to 2 or less"}},
 	"shards in two ways":            {values: `collection: {shardNumber: 12, shardNumberPerNode: 2}`, want: []string{"collection.shardNumber: ", "set one of them to null"}},
@@ -45,7 +47,7 @@ var mistakes = map[string]refusal{
 	"a load balancer for nobody":    {values: `{auth: {existingSecret: s}, loadBalancer: {enabled: true}}`, want: []string{"loadBalancer.sourceRanges: ", "set the networks that can connect"}},
 	"an Ingress without hosts":      {values: `ingress: {enabled: true}`, want: []string{"ingress.hosts: ", "add a host"}},
 	"a route without a gateway":     {values: `gateway: {grpcRoute: {enabled: true}}`, want: []string{"gateway.grpcRoute.parentRefs: ", "add a gateway"}},
-	"autoscaling without a cluster": {values: `{replicas: 1, cluster: {enabled: false}, autoscaling: {enabled: true, minReplicas: 1}}`, want: []string{"autoscaling.enabled: ", "set cluster.enabled=true"}},
+	"autoscaling without a cluster": {values: `{replicas: 1, cluster: {enabled: false}, autoscaling: {enabled: true, minReplicas: 1}}`, want: []string{"autoscaling.enabled: ", "install a new release"}},
 	"least above most":              {values: `{replicas: 5, autoscaling: {enabled: true, minReplicas: 5, maxReplicas: 4}}`, want: []string{"autoscaling.minReplicas: ", "lower minReplicas or raise maxReplicas"}},
 	"a percentage of nothing":       {values: `{autoscaling: {enabled: true}, resources: {requests: {cpu: null}}}`, want: []string{"autoscaling.targetCPUUtilizationPercentage: ", "set resources.requests.cpu, or set this to null"}},
 	"memory of nothing":             {values: `{autoscaling: {enabled: true, targetMemoryUtilizationPercentage: 80}, resources: {requests: {memory: null}}}`, want: []string{"autoscaling.targetMemoryUtilizationPercentage: ", "set resources.requests.memory, or set this to null"}},
@@ -65,7 +67,7 @@ var mistakes = map[string]refusal{
 	"a key that shepherd can't read": {values: `{extraEnv: [{name: QDRANT__SERVICE__API_KEY, valueFrom: {secretKeyRef: {name: s, key: k}}}], shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"extraEnv: shepherd needs the API key", "set auth.existingSecret instead"}},
 	"shepherd without a cluster": {values: `{replicas: 1, cluster: {enabled: false}, shepherd: {enabled: true, image: {repository: r}}}`,
-		want: []string{"shepherd.enabled: ", "set cluster.enabled=true or shepherd.enabled=false"}},
+		want: []string{"shepherd.enabled: ", "set shepherd.enabled=false, or install a new release"}},
 	"waits beyond the time to stop": {values: `{terminationGracePeriodSeconds: 2769, shepherd: {enabled: true, image: {repository: r}}}`,
 		want: []string{"terminationGracePeriodSeconds: 2769 is less than 2770, the sum of rollout.maxWait (30m), rollout.permitFor (5m) for each of 3 pods, preStopSeconds (10) and one minute", "set terminationGracePeriodSeconds=2770, or lower rollout.maxWait"}},
 	"a wait of hours": {values: `{terminationGracePeriodSeconds: 5400, rollout: {maxWait: 2h}, preStopSeconds: 0, shepherd: {enabled: true, image: {repository: r}}}`,

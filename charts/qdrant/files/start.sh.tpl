@@ -17,6 +17,14 @@ if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
   say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
   exit 1
 fi
+{{- if .root.Values.cluster.enabled }}
+# Only the consensus gives a collection a UUID.
+for config in storage/collections/*/config.json; do
+  if grep -qs '"uuid":null' "$config"; then
+    say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
+  fi
+done
+{{- end }}
 arguments=()
 {{- if .shepherd }}
 # The arguments that the init container chose, one per line.
@@ -48,6 +56,14 @@ ask() {
 }
 # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
 joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+{{- if not .root.Values.cluster.allowUnclusteredData }}
+if ! joined && compgen -G 'storage/collections/*' >/dev/null; then
+  say 'not starting: the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later.' \
+    'Set cluster.enabled=false and restore a backup into a new release (docs/operations/cluster-mode.md),' \
+    'or accept that with cluster.allowUnclusteredData=true'
+  exit 1
+fi
+{{- end }}
 # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
 # The official chart writes addresses without a namespace.
 knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }

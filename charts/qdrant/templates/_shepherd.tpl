@@ -125,6 +125,9 @@ StatefulSet is refused.
     {{- if include "qdrant.untestedMinor" . }}
     - {name: SHEPHERD_ALLOW_UNTESTED_MINOR, value: {{ .Values.image.allowUntestedMinor | quote }}}
     {{- end }}
+    {{- if .Values.cluster.allowUnclusteredData }}
+    - {name: SHEPHERD_ALLOW_UNCLUSTERED_DATA, value: "true"}
+    {{- end }}
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
     - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
     - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}

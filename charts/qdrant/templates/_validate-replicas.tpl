@@ -4,7 +4,11 @@
 {{- $peers := include "qdrant.peers" . | int -}}
 {{- $peersKey := $v.autoscaling.enabled | ternary "autoscaling.minReplicas" "replicas" -}}
 {{- if and (not $v.cluster.enabled) (gt $peers 1) -}}
-{{- $wrong = append $wrong (printf "cluster.enabled: without cluster mode, the %d servers are independent of each other; set cluster.enabled=true or replicas=1" $peers) -}}
+{{- $wrong = append $wrong (printf "cluster.enabled: without cluster mode, the %d servers are independent of each other; set replicas=1, or install a new release in cluster mode (docs/operations/cluster-mode.md)" $peers) -}}
+{{- end -}}
+{{- $ranClustered := include "qdrant.config.live" . | fromYaml | dig "cluster" "enabled" true -}}
+{{- if and $v.cluster.enabled (not $ranClustered) (not $v.cluster.allowUnclusteredData) -}}
+{{- $wrong = append $wrong "cluster.enabled: the release runs without cluster mode, and turning it on can erase its collections later; set it to false and restore a backup into a new release (docs/operations/cluster-mode.md), or accept that with cluster.allowUnclusteredData=true" -}}
 {{- end -}}
 {{- $factor := include "qdrant.replicationFactor" . | int -}}
 {{- if and (gt $peers 0) (gt $factor $peers) -}}
@@ -17,7 +21,7 @@
 {{- with $v.autoscaling -}}
 {{- if .enabled -}}
 {{- if not $v.cluster.enabled -}}
-{{- $wrong = append $wrong "autoscaling.enabled: requires cluster mode, because independent servers cannot share load; set cluster.enabled=true" -}}
+{{- $wrong = append $wrong "autoscaling.enabled: requires cluster mode, because independent servers cannot share load; set it to false, or install a new release in cluster mode (docs/operations/cluster-mode.md)" -}}
 {{- end -}}
 {{- if gt (int .minReplicas) (int .maxReplicas) -}}
 {{- $wrong = append $wrong (printf "autoscaling.minReplicas: %d is greater than maxReplicas (%d); lower minReplicas or raise maxReplicas" (int .minReplicas) (int .maxReplicas)) -}}

@@ -13,7 +13,7 @@
 {{- end -}}
 {{- if $v.shepherd.enabled -}}
 {{- if not $v.cluster.enabled -}}
-{{- $wrong = append $wrong "shepherd.enabled: requires cluster mode; set cluster.enabled=true or shepherd.enabled=false" -}}
+{{- $wrong = append $wrong "shepherd.enabled: requires cluster mode; set shepherd.enabled=false, or install a new release in cluster mode (docs/operations/cluster-mode.md)" -}}
 {{- end -}}
 {{- range $v.extraEnv -}}
 {{- if eq (toString .name) "QDRANT__SERVICE__API_KEY" -}}

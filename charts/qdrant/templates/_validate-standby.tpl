@@ -3,7 +3,7 @@
 {{- $wrong := list -}}
 {{- if $v.standby.role -}}
 {{- if not (and $v.proxy.enabled $v.proxy.only $v.shepherd.enabled $v.cluster.enabled) -}}
-{{- $wrong = append $wrong "standby.role: only the proxy can refuse writes, and shepherd copies the shards; set proxy.enabled, proxy.only, shepherd.enabled and cluster.enabled" -}}
+{{- $wrong = append $wrong "standby.role: only the proxy can refuse writes, and shepherd copies the shards; set proxy.enabled, proxy.only and shepherd.enabled, in a release with cluster mode" -}}
 {{- end -}}
 {{- $version := include "qdrant.serverVersion" . | trimPrefix "v" -}}
 {{- if and $version $v.standby.serverVersions (not (has $version $v.standby.serverVersions)) -}}

@@ -22,6 +22,8 @@ func (o *startOptions) addFlags(f *flags) {
 	f.BoolVar(&o.clustered, "cluster", true, "the servers run as a cluster")
 	f.StringVar(&o.config.Server, "server-version", "", "version of the server, such as 1.19.0; an empty or unknown version is not checked")
 	f.StringVar(&o.config.AllowUntestedMinor, "allow-untested-minor", "", "the minor version after the newest supported one, if the server may have it")
+	f.BoolVar(&o.config.AllowUnclusteredData, "allow-unclustered-data", false,
+		"start on collections that were created without cluster mode, although Qdrant can erase them later")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "the server's data directory")
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with the server and watch")
 	f.duration(&o.config.APIWait, "api-wait", start.DefaultAPIWait, "how long to wait for an unreachable API server")

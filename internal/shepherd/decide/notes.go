@@ -53,7 +53,8 @@ const (
 const slowStart = 5 * time.Minute
 
 // needOperator are the verdicts that never end by themselves.
-var needOperator = []protocol.Verdict{protocol.WaitOldVolume, protocol.WaitEmptied, protocol.WaitUnreadable, protocol.WaitUnwritable, protocol.WaitVersion, protocol.WaitScheme, protocol.WaitKey, protocol.WaitClone, protocol.WaitRestore}
+var needOperator = []protocol.Verdict{protocol.WaitOldVolume, protocol.WaitEmptied, protocol.WaitUnreadable, protocol.WaitUnwritable, protocol.WaitVersion, protocol.WaitScheme,
+	protocol.WaitUnclustered, protocol.WaitKey, protocol.WaitClone, protocol.WaitRestore}
 
 // waitingPods reports pods that must not start, and pods that have been starting for a long time.
 func waitingPods(f Snapshot, now time.Time) []Note {

@@ -170,6 +170,14 @@ var table = []row{
 		},
 	},
 	{
+		name: "collections from outside a cluster", when: []condition{not(state), unclustered}, then: protocol.WaitUnclustered,
+		why: func(Situation) string {
+			return "the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later: " +
+				"go back to cluster.enabled=false and restore a backup into a new release (docs/operations/cluster-mode.md), " +
+				"or accept that with cluster.allowUnclusteredData=true"
+		},
+	},
+	{
 		name: "no state, live peers count on shards that were here", when: []condition{not(state), live, holderWithShards}, then: protocol.WaitLostVolume,
 		why: func(s Situation) string {
 			return fmt.Sprintf("the volume is empty, and the cluster expects %d shard replicas of peer %s on it: restore the volume, or let shepherd replace the peer (recovery.replaceLostVolumes; shepherd accept-loss for shards with no other copy)",
@@ -242,6 +250,15 @@ func answered(s Situation) bool         { return s.Answers > 0 }
 func live(s Situation) bool             { return s.Live != "" }
 func joinable(s Situation) bool         { return s.Quorum || s.JoinOver }
 func holderWithShards(s Situation) bool { return s.Holder != 0 && s.HolderShards > 0 }
+
+// unclustered reports whether the volume has collections that no consensus has created. A marked claim whose volume has
+// lost its state is a lost volume instead.
+func unclustered(s Situation) bool {
+	if !s.Volume.LeftoverCollections || s.AllowUnclusteredData {
+		return false
+	}
+	return s.Volume.Beginner || !marked(s)
+}
 
 // givenUp reports whether the peer on the volume must not come back. A majority that has come back makes a decision
 // obsolete that was not carried out.

@@ -84,6 +84,7 @@ func everySituation(yield func(Situation)) {
 	yield(Situation{Claim: kube.Claim{Name: "c", Held: true}, Corrupt: "raft_state.json is no JSON", Keyless: "it is empty", WrongVersion: "it is too old"})
 	yield(Situation{Keyless: "it is empty", WrongVersion: "it is too old"})
 	yield(Situation{WrongVersion: "it is too old"})
+	yield(Situation{Answers: 1, Volume: Volume{LeftoverCollections: true}})
 	yield(Situation{API: AwayForLong, URI: "https://q-0:6335", Volume: Volume{State: State{Exists: true, Peer: own, URI: "http://q-0:6335"}}})
 }
 

@@ -27,6 +27,7 @@ func (r *runner) look(ctx context.Context, fresh bool) (f Facts, asked int) {
 	o := r.options
 	f = Facts{Ordinal: r.ordinal, Pod: o.Pod, URI: trimmed(o.URI(o.Pod)), Fallback: r.fallback(), Server: serverversion.Parse(o.Server)}
 	f.Allowed = serverversion.Parse(o.AllowUntestedMinor)
+	f.AllowUnclusteredData = o.AllowUnclusteredData
 	if o.Keyless != nil {
 		f.Keyless = o.Keyless()
 	}

@@ -33,6 +33,8 @@ type Options struct {
 	Server string
 	// AllowUntestedMinor lets the server start if it names the minor version after the newest supported one.
 	AllowUntestedMinor string
+	// AllowUnclusteredData lets the server start on collections that were created without cluster mode.
+	AllowUnclusteredData bool
 	// Keyless returns why the server would run without an API key although it should have one, otherwise nil. It may be
 	// nil.
 	Keyless func() error

@@ -179,6 +179,23 @@ func TestAnInterruptedJoinIsNoBeginningOfACluster(t *testing.T) {
 	})
 }
 
+func TestCollectionsFromOutsideAClusterAreRefused(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		api := newAPIServer(1)
+		p := newPod(t, 0, api, nobody(t))
+		p.state(t, 9, 0, "9", "")
+		p.file(t, "collections/c/config.json", "{}")
+		p.waits(t, api, 0, protocol.WaitUnclustered)
+		assert.NoDirExists(t, filepath.Join(p.options.Storage, ".shepherd"), "the volume is unchanged")
+		assert.False(t, api.claim(0).Marked())
+
+		p.options.AllowUnclusteredData = true
+		p.starts(t)
+		assert.FileExists(t, filepath.Join(p.options.Storage, "collections/c/config.json"))
+	})
+}
+
 func TestOtherOrdinalsWaitForTheFirst(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -197,6 +214,7 @@ func TestJoin(t *testing.T) {
 		c := qdranttest.Start(t, 2, qdranttest.Options{})
 		api := newAPIServer(3)
 		p := newPod(t, 2, api, clients(c, ""))
+		p.options.AllowUnclusteredData = true
 		p.state(t, 9, 0, "9", "") // of a server that ran without cluster mode, with its data
 		p.file(t, "collections/c/config.json", "{}")
 		assert.Equal(t, "--uri\n"+uri("q-2")+"\n--bootstrap\n"+uri("q-0")+"\n", p.starts(t))

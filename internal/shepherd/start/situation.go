@@ -24,6 +24,8 @@ type Facts struct {
 	Keyless error
 	// Allowed is the untested minor version that the user accepts, if there is one.
 	Allowed serverversion.Minor
+	// AllowUnclusteredData is the option of that name.
+	AllowUnclusteredData bool
 	// Volume is the content of the data volume; VolumeErr is set if it cannot be read.
 	Volume    Volume
 	VolumeErr error
@@ -62,6 +64,8 @@ type Situation struct {
 	Keyless      string
 	WrongVersion string
 	Claim        kube.Claim
+	// AllowUnclusteredData is the option of that name.
+	AllowUnclusteredData bool
 	// GivenUpFor is the claim of the survivor for which the peer on this volume was given up; zero if there is none.
 	GivenUpFor kube.Claim
 	// OthersMarked is true if a cluster was formed on the volume of another claim.
@@ -108,6 +112,7 @@ func Assess(f Facts) Situation {
 	if f.VolumeErr != nil {
 		s.Corrupt = f.VolumeErr.Error()
 	}
+	s.AllowUnclusteredData = f.AllowUnclusteredData
 	s.API = reach(f)
 	if f.API != nil {
 		s.APIWhy = f.API.Error()

@@ -47,6 +47,8 @@ type Volume struct {
 	Leftover     bool
 	LeftoverPeer clusterapi.PeerID
 	Beginner     bool
+	// LeftoverCollections is true if there are collections, but no state.
+	LeftoverCollections bool
 }
 
 // State describes the peer that the volume belongs to.
@@ -94,7 +96,8 @@ func ReadVolume(storage string) (Volume, error) {
 		v.State = State{Exists: true, Peer: raft.Peer, Term: hard.Term, Commit: hard.Commit, URI: trimmed(raft.Addresses[raft.Peer]), Known: raft.Addresses}
 		return v, nil
 	}
-	v.Leftover = len(collections) > 0
+	v.LeftoverCollections = len(collections) > 0
+	v.Leftover = v.LeftoverCollections
 	if raft != nil {
 		// The first peer of a cluster, and a server without cluster mode, record themselves as voters before the
 		// first term. Such a peer would elect itself while it joins others.
