@@ -133,6 +133,11 @@ collection:
   # @default: 2 when replicas >= 3, else 1
   # @min: 1
   replicationFactor: null
+  # -- The fewest replicas of each shard, for applications that ask for fewer. Shepherd creates the missing ones, also
+  # in existing collections. null: as each collection specifies.
+  # @type: integer|null
+  # @min: 1
+  minReplicationFactor: null
   # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it

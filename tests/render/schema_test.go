@@ -253,6 +253,7 @@ var changed = map[string]string{
 	"image.digest":                                   `image: {digest: sha256:` + strings.Repeat("0", 64) + `}`,
 	"imagePullSecrets":                               `imagePullSecrets: [{name: other}]`,
 	"cluster.enabled":                                `{replicas: 1, cluster: {enabled: false}, autoscaling: {enabled: false}, collection: {replicationFactor: 1}, ` + withoutShepherd + `}`,
+	"collection.minReplicationFactor":                `collection: {minReplicationFactor: 2}`,
 	"collection.shardNumberPerNode":                  `collection: {shardNumberPerNode: 2}`,
 	"persistence.retentionPolicy.whenScaled":         `-`,
 	"autoscaling.minReplicas":                        `autoscaling: {minReplicas: 2}`,

@@ -18,6 +18,8 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
+	"a minimum that nobody can meet": {values: `collection: {minReplicationFactor: 4}`,
+		want: []string{"collection.minReplicationFactor: only shepherd", "collection.minReplicationFactor: 4 replicas"}},
 	"cluster mode for an existing release": {live: []metav1.Object{chart.LiveConfigMap("cluster: {enabled: false}")},
 		want: []string{"cluster.enabled: ", "restore a backup into a new release", "cluster.allowUnclusteredData=true"}},
 	"a setting of a newer server":      {values: `config: {storage: {snapshots_config: {snapshots_storage: gcs}}}`, want: []string{"image.tag: ", "gcs"}},

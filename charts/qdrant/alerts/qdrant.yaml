@@ -256,7 +256,7 @@ groups:
             shard cannot be read while that peer restarts, and is lost with its disk.
           runbook: >-
             Find the shard with GET /collections/<name>/cluster, and replicate it (replicate_shard) to a peer that has
-            no replica. Qdrant does not re-create replicas by itself.
+            no replica. If applications ask for one replica, set collection.minReplicationFactor, and shepherd adds more.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantReplicasMissing.md
 
   - name: qdrant-requests

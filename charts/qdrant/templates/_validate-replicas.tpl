@@ -17,6 +17,14 @@
 {{- if and (gt $peers 0) (not (kindIs "invalid" $v.collection.writeConsistencyFactor)) (gt (int $v.collection.writeConsistencyFactor) $factor) -}}
 {{- $wrong = append $wrong (printf "collection.writeConsistencyFactor: %d copies cannot acknowledge a write when there are only %d; set it to %d or less, or set collection.replicationFactor=%d" (int $v.collection.writeConsistencyFactor) $factor $factor (int $v.collection.writeConsistencyFactor)) -}}
 {{- end -}}
+{{- with $v.collection.minReplicationFactor -}}
+{{- if not $v.shepherd.enabled -}}
+{{- $wrong = append $wrong "collection.minReplicationFactor: only shepherd creates missing replicas; set shepherd.enabled=true, or set it to null" -}}
+{{- end -}}
+{{- if and (gt $peers 0) (gt (int .) $peers) -}}
+{{- $wrong = append $wrong (printf "collection.minReplicationFactor: %d replicas need as many peers, but %s is %d; lower it" (int .) $peersKey $peers) -}}
+{{- end -}}
+{{- end -}}
 
 {{- with $v.autoscaling -}}
 {{- if .enabled -}}

@@ -35,6 +35,7 @@ func (o *observeFlags) addFlags(f *flags) {
 	f.duration(&o.settings.ResizeRestartAfter, "resize-restart-after", 5*time.Minute, "how long a file system may take to grow before its pod is restarted")
 	f.StringSliceVar(&o.settings.Untouched, "untouched", nil, "collections that balancing does not move")
 	f.BoolVar(&o.settings.DropSurplus, "drop-surplus", false, "drop replicas beyond the replication factor, including those that shepherd did not create")
+	f.IntVar(&o.settings.MinReplicationFactor, "min-replication-factor", 0, "fewest replicas of each shard, whatever its collection asks for")
 	f.BoolVar(&o.autoscaled, "autoscaled", false, "a HorizontalPodAutoscaler sets the number of pods: the command scale refuses to change it, and tend drains the pods that the autoscaler wants to remove")
 	f.StringVar(&o.quotas, "quotas", "", `quotas of the cluster as PUT /quotas takes them, such as {"enabled":true,"max_disk_usage_percent":90}; without them, tend does not change the quotas`)
 	f.BoolVar(&o.readNodes, "read-nodes", false, "read the zones of pods from their nodes")
@@ -98,7 +99,7 @@ func (o *observeFlags) observe(ctx context.Context, s *session) (seen observatio
 	}
 	targets := tend.Targets(seen.snapshot, seen.names.Pod, func(pod string) tend.Peer { return seen.peers.Client(pod) })
 	state, _ := topology.Observe(ctx, targets, connect.ObserveTimeout)
-	seen.state = seen.snapshot.WithoutLostVoters(state)
+	seen.state = seen.snapshot.WithoutLostVoters(state).WithMinReplicas(o.settings.MinReplicationFactor)
 	return seen, nil
 }
 

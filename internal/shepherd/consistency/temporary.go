@@ -104,7 +104,8 @@ func (s State) over(p topology.ClusterState, t plan.Temporary) bool {
 	_, original := shard.On(t.From)
 	_, second := shard.On(t.To)
 	wanted := slices.ContainsFunc(p.Collections, func(c topology.Collection) bool {
-		return c.Name == t.Shard.Collection && !c.Keyed && c.ReplicationFactor > 1
+		byFactor := !c.Keyed && c.ReplicationFactor > 1
+		return c.Name == t.Shard.Collection && (byFactor || c.MinReplicas > 1)
 	})
 	certain := !found || shard.Agreed
 	oneMissing := !original || !second

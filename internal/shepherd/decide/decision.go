@@ -27,6 +27,8 @@ type Settings struct {
 	Untouched []string
 	// DropSurplus says whether to drop all replicas beyond the replication factor, not only those that shepherd made.
 	DropSurplus bool
+	// MinReplicationFactor is the fewest replicas of each shard, whatever its collection asks for.
+	MinReplicationFactor int
 	// TemporaryBytes bounds the shards that get temporary replicas in one rollout; 0 means none.
 	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.

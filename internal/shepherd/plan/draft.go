@@ -43,6 +43,8 @@ type shard struct {
 	// factor is the replication factor of the collection. It says nothing about a keyed shard.
 	factor int
 	keyed  bool
+	// least is the fewest replicas that a keyed shard should have.
+	least int
 	// frozen says why the shard must not be changed; empty if it may be.
 	frozen string
 	// uncompared is true while a received replica is not known to equal its source.
@@ -73,6 +75,7 @@ func newDraft(p topology.ClusterState, w Goal) *draft {
 		c := &d.picture.Collections[i]
 		for j := range c.Shards {
 			s := &shard{Shard: &c.Shards[j], name: ShardName{c.Name, c.Shards[j].ID}, factor: max(1, c.ReplicationFactor), keyed: c.Keyed}
+			s.least = c.MinReplicas
 			s.frozen = frozen(p, *c, *s.Shard, joined)
 			d.shards = append(d.shards, s)
 			if s.Key != "" {
@@ -168,7 +171,7 @@ func (d *draft) wanted(s *shard) int {
 	for _, group := range d.surplus(s) {
 		count -= len(group) - 1
 	}
-	return count
+	return max(count, s.least)
 }
 
 // source returns the live peer to copy the shard from: of those with an Active replica, one that is not in doubt

@@ -93,7 +93,7 @@ func (l *loop) observe(ctx context.Context) (topology.ClusterState, error) {
 	if ctx.Err() != nil {
 		return p, ctx.Err()
 	}
-	p = f.WithoutLostVoters(p)
+	p = f.WithoutLostVoters(p).WithMinReplicas(l.options.Settings.MinReplicationFactor)
 	l.snapshot = l.history.Observe(f, p, time.Now())
 	l.history.Avoid, l.history.Copying = l.targets.avoid(time.Now()), l.options.Copying != nil && l.options.Copying()
 	l.history.Restoring = l.options.Restoring != nil && l.options.Restoring()

@@ -85,8 +85,10 @@ type Silent struct {
 // Collection has the locations of the replicas of a collection.
 type Collection struct {
 	Name string
-	// ReplicationFactor is the largest that any peer reports.
+	// ReplicationFactor is the largest that any peer reports, and at least MinReplicas.
 	ReplicationFactor int
+	// MinReplicas also holds for shards with a key: see WithMinReplicas.
+	MinReplicas int
 	// DiskLimit is the percentage of disk usage from which on strict mode refuses writes, as servers before 1.19 report
 	// it; 0 if there is none.
 	DiskLimit int

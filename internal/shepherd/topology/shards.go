@@ -86,10 +86,10 @@ func (p ClusterState) Replicas(id clusterapi.PeerID) []ShardReplica {
 
 // Wanted returns how many copies a shard of the collection should have on so many peers: as many as the replication
 // factor says. A shard key can have a factor of its own, which the server does not report. So a shard of a key should
-// have as many copies as it has, and at least one.
+// have as many copies as it has, and at least one or MinReplicas.
 func (c Collection) Wanted(s Shard, peers int) int {
 	if c.Keyed {
-		return min(max(1, len(s.Replicas)), peers)
+		return min(max(1, c.MinReplicas, len(s.Replicas)), peers)
 	}
 	return min(c.ReplicationFactor, peers)
 }

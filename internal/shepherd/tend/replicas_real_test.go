@@ -1,0 +1,44 @@
+package tend
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// twoPoints starts two servers, and creates the collection words with one shard and two points.
+func twoPoints(t *testing.T, factor int, env ...string) []*qdrantprocess.Server {
+	t.Helper()
+	cluster := qdrantprocess.Start(t, 2, qdrantprocess.Options{Env: env})
+	first := cluster.Servers[0]
+	put(t, first, "/collections/words?timeout=120", fmt.Sprintf(`{"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": %d}`, factor))
+	require.NoError(t, cluster.AwaitActive(t.Context(), "words", factor))
+	put(t, first, "/collections/words/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2]}, {"id": 2, "vector": [3, 4]}]}`)
+	return cluster.Servers
+}
+
+func awaitBothPointsOnEach(t *testing.T, servers []*qdrantprocess.Server) {
+	t.Helper()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		for _, server := range servers {
+			status, err := clusterapi.New(server.URL(), "").ReplicaStatus(t.Context(), "words", 0)
+			require.NoError(c, err)
+			require.Equal(c, 2, status.Points)
+		}
+	}, patience, 100*time.Millisecond)
+}
+
+func TestARealCollectionGetsTheMinimumOfReplicas(t *testing.T) {
+	servers := twoPoints(t, 1)
+	w := realFixture(t, servers)
+	options := w.realOptions(servers)
+	options.Settings.MinReplicationFactor = 2
+	w.run(options)
+	awaitBothPointsOnEach(t, servers)
+}
