@@ -41,6 +41,8 @@ type ShardVectors struct {
 	// Local is empty unless the answering peer has a replica. The unnamed vector has the name "".
 	Local struct {
 		ByName map[string]int `json:"num_vectors_by_name"`
+		// Status is as in ReplicaStatus.
+		Status string `json:"status"`
 	} `json:"local"`
 }
 

@@ -59,6 +59,7 @@ var shepherdFaults = map[string]fault{
 	"an-unshipped-audit-log":       {happen: unshippedAudit},
 	"a-fenced-peer":                {happen: fencedPeer},
 	"replicas-that-differ":         {happen: differingReplicas},
+	"a-red-collection":             {happen: redCollection},
 	"a-collection-without-a-graph": {happen: collectionWithoutGraph},
 	"failing-transfers":            {happen: failingTransfers},
 	"a-transfer-that-hangs":        {alerts: `{ShepherdTransferStuck: {threshold: 5}}`, happen: hangingTransfer},
@@ -251,6 +252,20 @@ func collectionWithoutGraph(t *testing.T, r *release) {
 			send(t, http.StatusOK, http.MethodPut, words+"/points", fmt.Sprintf(`{"points": [{"id": %d, "vector": %s}]}`, id, vector))
 		}
 	}, "ShepherdCollectionNotIndexed")
+}
+
+// redCollection has a file in the place of the optimizer's directory.
+func redCollection(t *testing.T, r *release) {
+	c := r.cluster(t, 1)
+	words := c.Servers[0].URL() + "/collections/words"
+	send(t, http.StatusOK, http.MethodPut, words+"?timeout=120", `{"vectors": {"size": 10000, "distance": "Dot"}, "optimizers_config": {"indexing_threshold": 10}}`)
+	r.managedServers(t, c)
+	r.fires(t, func() {
+		obstacle := filepath.Join(c.Servers[0].Storage(), "collections", "words", "0", "temp_segments")
+		require.NoError(t, os.RemoveAll(obstacle))
+		require.NoError(t, os.WriteFile(obstacle, nil, 0o600))
+		send(t, http.StatusOK, http.MethodPut, words+"/points", `{"points": [{"id": 1, "vector": [1`+strings.Repeat(",1", 9999)+`]}]}`)
+	}, "ShepherdCollectionRed")
 }
 
 func failingTransfers(t *testing.T, r *release) {

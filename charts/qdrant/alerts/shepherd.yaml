@@ -337,6 +337,19 @@ groups:
             /shepherd status names the setting that prevents the graph, and the request that changes it.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCollectionNotIndexed.md
 
+      - alert: ShepherdCollectionRed
+        expr: max by (namespace, job, collection) (shepherd_red_replicas{job="shepherd"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Collection {{ $labels.collection }} is red
+          description: >-
+            An optimizer or an update has failed on {{ $value }} replicas. The usual cause is a lack of disk space.
+          runbook: >-
+            /shepherd status names the pods, whose logs have the error, and the request that clears the status.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCollectionRed.md
+
       - alert: ShepherdAuditNotShipped
         expr: |-
           max by (namespace, job, pod) (shepherd_audit_lag_bytes{job="shepherd"}) > 1e7

@@ -1,5 +1,6 @@
 // Package indexing reports large collections whose searches compare every vector, because most of the vectors stay
-// without a graph. It also reports peers that index a collection differently from the others. It changes nothing.
+// without a graph. It also reports red collections, and peers that index a collection differently from the others. It
+// changes nothing.
 package indexing
 
 import (
@@ -24,6 +25,8 @@ type collection struct {
 	shards map[clusterapi.ShardID]shard
 	// peersBySettings lists the peers by their settings, as describe words them.
 	peersBySettings map[string][]string
+	// redOn has the peer of each replica whose status is red.
+	redOn []string
 }
 
 type shard struct {
@@ -40,6 +43,9 @@ func (c *collection) add(peer string, report clusterapi.IndexReport) {
 	settings := describe(report.Config.IndexSettings)
 	c.peersBySettings[settings] = append(c.peersBySettings[settings], peer)
 	for _, reported := range report.Shards {
+		if reported.Local.Status == "red" {
+			c.redOn = append(c.redOn, peer)
+		}
 		s, known := c.shards[reported.ID]
 		if !known {
 			s = shard{key: fmt.Sprintf("%#v", reported.Key), vectors: map[string]int{}}

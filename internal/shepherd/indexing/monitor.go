@@ -23,6 +23,7 @@ const requestTimeout = 30 * time.Second
 type Monitor struct {
 	peers     func(context.Context) (clusterclient.Peers, error)
 	unindexed *prometheus.GaugeVec
+	red       *prometheus.GaugeVec
 	log       *slog.Logger
 
 	verdicts map[string]verdict
@@ -31,15 +32,18 @@ type Monitor struct {
 	problems []error
 }
 
-// NewMonitor registers the metric of a monitor.
+// NewMonitor registers the metrics of a monitor.
 func NewMonitor(peers func(context.Context) (clusterclient.Peers, error), registerer prometheus.Registerer, log *slog.Logger) *Monitor {
 	unindexed := promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "shepherd_unindexed_vectors", Help: "Vectors without a graph, of each large collection that stays mostly without one.",
 	}, []string{"collection"})
-	return &Monitor{peers: peers, unindexed: unindexed, log: log}
+	red := promauto.With(registerer).NewGaugeVec(prometheus.GaugeOpts{
+		Name: "shepherd_red_replicas", Help: "Replicas on which an optimizer or an update has failed, of each collection that has some.",
+	}, []string{"collection"})
+	return &Monitor{peers: peers, unindexed: unindexed, red: red, log: log}
 }
 
-// Reconcile returns a problem for each slow collection. While a peer does not answer, it repeats the last result and
+// Reconcile returns a problem for each slow or red collection. While a peer does not answer, it repeats the last result and
 // returns no error: tend reports that peer, and a quick retry would not see the growth that shows a load.
 func (m *Monitor) Reconcile(ctx context.Context) ([]error, error) {
 	collections, err := m.read(ctx)
@@ -57,12 +61,16 @@ func (m *Monitor) Reconcile(ctx context.Context) ([]error, error) {
 				problems = append(problems, difference)
 			}
 		}
+		if len(c.redOn) > 0 {
+			problems = append(problems, redProblem(name, c.redOn))
+		}
 		verdicts[name] = m.check(ctx, c)
 		if verdicts[name].slow {
 			problems = append(problems, verdicts[name].problem(name))
 		}
 	}
 	m.export(verdicts)
+	m.exportRed(collections)
 	m.verdicts, m.differed, m.problems = verdicts, differed, problems
 	return problems, nil
 }
@@ -142,6 +150,21 @@ func (m *Monitor) export(verdicts map[string]verdict) {
 	for name, v := range verdicts {
 		if v.slow {
 			m.unindexed.WithLabelValues(name).Set(float64(v.unindexed()))
+		}
+	}
+}
+
+// exportRed does not reset its gauge either.
+func (m *Monitor) exportRed(collections map[string]observed) {
+	for name := range m.verdicts {
+		c, exists := collections[name]
+		if !exists || len(c.redOn) == 0 {
+			m.red.DeleteLabelValues(name)
+		}
+	}
+	for name, c := range collections {
+		if len(c.redOn) > 0 {
+			m.red.WithLabelValues(name).Set(float64(len(c.redOn)))
 		}
 	}
 }

@@ -130,3 +130,28 @@ func TestAPeerIsNamedByItsPod(t *testing.T) {
 	t.Parallel()
 	assert.Equal(t, "q-qdrant-1", nameOf(clusterapi.New("https://q-qdrant-1.q-qdrant-headless.search.svc.cluster.local:6333", "")))
 }
+
+func TestARedCollectionIsNamedAndItsRemedyWorks(t *testing.T) {
+	t.Parallel()
+	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0]
+	peer := clusterapi.New(server.URL(), "")
+	settings := parse(t, `{"vectors": {"size": 10000, "distance": "Dot"}, "optimizers_config": {"indexing_threshold": 10}}`)
+	require.NoError(t, peer.CreateCollection(t.Context(), "words", settings))
+	// The optimizer fails on a file in the place of its directory, as it does on a full disk.
+	obstacle := filepath.Join(server.Storage(), "collections", "words", "0", "temp_segments")
+	require.NoError(t, os.RemoveAll(obstacle))
+	require.NoError(t, os.WriteFile(obstacle, nil, 0o600))
+	require.NoError(t, peer.Upsert(t.Context(), "words", clusterapi.Object{"id": 1, "vector": slices.Repeat([]int{1}, 10000)}))
+
+	m := monitorOf(t, peer)
+	problem := awaitProblems(t, m, 1)[0]
+	require.ErrorContains(t, problem, "collection words is red on")
+	assert.InDelta(t, 1, testutil.ToFloat64(m.red.WithLabelValues("words")), 0)
+
+	require.NoError(t, os.Remove(obstacle))
+	request := remedy.FindStringSubmatch(problem.Error())
+	require.NotNil(t, request, problem)
+	require.NoError(t, peer.UpdateCollection(t.Context(), request[1], parse(t, request[2])))
+	awaitProblems(t, m, 0)
+	assert.Zero(t, testutil.CollectAndCount(m.red))
+}

@@ -118,3 +118,10 @@ func differingSettings(name string, peersBySettings map[string][]string) error {
 	return fmt.Errorf("peers have different settings for collection %s: %s; send PATCH /collections/%s with those that you want",
 		name, strings.Join(views, "; "), name)
 }
+
+// redProblem names the peers on which an optimizer or an update has failed. The server stays red when the cause is gone.
+func redProblem(name string, peers []string) error {
+	peers = slices.Compact(slices.Sorted(slices.Values(peers)))
+	return fmt.Errorf("collection %s is red on %s; remove the cause that the server's log names, such as a lack of disk space, "+
+		`and then send PATCH /collections/%[1]s with {"optimizers_config": {}}`, name, strings.Join(peers, ", "))
+}

@@ -451,6 +451,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x69")},
 		silent: []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x2 stale")},
 	},
+	"ShepherdCollectionRed": {
+		fires:  []string{tend("shepherd_red_replicas", `, collection="words"`, "_x20 1x69")},
+		silent: []string{tend("shepherd_red_replicas", `, collection="words"`, "1x3 stale")},
+	},
 	"ShepherdCollectionNotIndexed": {
 		fires:  []string{tend("shepherd_unindexed_vectors", `, collection="words"`, "_x20 100000x69")},
 		silent: []string{tend("shepherd_unindexed_vectors", `, collection="words"`, "100000x10 stale")},
