@@ -5,10 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 )
 
 // ReplicaStatus is what a peer's own replica of a shard is working on.
 type ReplicaStatus struct {
+	// Variant names the implementation of the replica.
+	Variant string `json:"variant_name"`
 	// Status is green, yellow, grey or red. It is empty while the replica is the source of a transfer.
 	Status string      `json:"status"`
 	Queue  UpdateQueue `json:"update_queue"`
@@ -28,6 +31,10 @@ type UpdateQueue struct {
 	// Deferred counts the points that prevent_unoptimized hides until they are indexed.
 	Deferred int `json:"deferred_points"`
 }
+
+// Loaded reports whether the peer has the data of the replica. One that it could not load is green and empty, and the
+// consensus may call it Active.
+func (s ReplicaStatus) Loaded() bool { return !strings.Contains(s.Variant, "dummy") }
 
 // Optimizing reports whether an optimizer may be working. A snapshot then lacks the deletes that have hit its segments
 // (lib/shard/src/proxy_segment/snapshot_entry.rs).
@@ -70,6 +77,9 @@ func (c *Client) ReplicaStatus(ctx context.Context, collection string, shard Sha
 	}
 	if found == nil {
 		return ReplicaStatus{}, fmt.Errorf("%s at %s: the peer has no replica of it", act, c.base)
+	}
+	if !found.Loaded() {
+		return ReplicaStatus{}, fmt.Errorf("%s at %s: the peer has not loaded its replica; see shepherd status", act, c.base)
 	}
 	return *found, nil
 }

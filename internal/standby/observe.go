@@ -182,7 +182,7 @@ func (o observation) shard(peer clusterapi.PeerID, s shardName) clusterapi.Shard
 	return clusterapi.ShardDetails{}
 }
 
-// active returns the peers that answer, report a replica of their own, and have it Active in every view, in order.
+// active returns the peers that answer, have loaded a replica of their own, and have it Active in every view, in order.
 func (o observation) active(s shardName) []clusterapi.PeerID {
 	var views []clusterclient.States
 	for viewer := range o.views {
@@ -190,7 +190,8 @@ func (o observation) active(s shardName) []clusterapi.PeerID {
 	}
 	var peers []clusterapi.PeerID
 	for _, peer := range slices.Sorted(maps.Keys(o.views)) {
-		if o.shard(peer, s).Local != nil && clusterclient.ActiveInEveryView(peer, views) {
+		local := o.shard(peer, s).Local
+		if local != nil && local.Loaded() && clusterclient.ActiveInEveryView(peer, views) {
 			peers = append(peers, peer)
 		}
 	}

@@ -237,7 +237,7 @@ groups:
             them, or run in recovery mode. Qdrant still lists them as Active, and requests to them fail.
           runbook: >-
             /shepherd status shows the shards and the peers. The log of the peer has the reason, such as a damaged file.
-            Do not delete the volume: it may hold the only copy.
+            If the shard has no Active replica, keep the volume, and get the collection back with shepherd restore.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasNotLoaded.md
 
       - alert: ShepherdReplicasUnknown

@@ -4,6 +4,11 @@ cd /qdrant
 # The soft limit of open files is often 1024, but every segment opens several files.
 ulimit -Sn "$(ulimit -Hn)"
 say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+# `shepherd status` shows this line.
+refuse() {
+  say "not starting: $*"
+  exit 1
+}
 # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
 for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
   if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
@@ -14,16 +19,13 @@ for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
 done
 # From 1.19 on, the server takes an empty key for none, and accepts every request.
 if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
-  say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
-  exit 1
+  refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
 fi
 {{- if .root.Values.cluster.enabled }}
 # Only the consensus gives a collection a UUID.
-for config in storage/collections/*/config.json; do
-  if grep -qs '"uuid":null' "$config"; then
-    say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
-  fi
-done
+grep -ls '"uuid":null' storage/collections/*/config.json | while read -r config; do
+  say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
+done || true
 {{- end }}
 arguments=()
 {{- if .shepherd }}
@@ -58,10 +60,9 @@ ask() {
 joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
 {{- if not .root.Values.cluster.allowUnclusteredData }}
 if ! joined && compgen -G 'storage/collections/*' >/dev/null; then
-  say 'not starting: the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later.' \
+  refuse 'the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later.' \
     'Set cluster.enabled=false and restore a backup into a new release (docs/operations/cluster-mode.md),' \
     'or accept that with cluster.allowUnclusteredData=true'
-  exit 1
 fi
 {{- end }}
 # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
@@ -69,8 +70,7 @@ fi
 knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
 if joined && grep -q '://[a-z]' storage/raft_state.json &&
   ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
-  say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
-  exit 1
+  refuse 'the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
 fi
 
 # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
@@ -97,6 +97,8 @@ if ! joined; then
 fi
 arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
 {{- end }}
+
+{{ .root.Files.Get "files/check-volume.sh" | trim }}
 {{- if .shepherd }}
 
 # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
@@ -190,13 +192,18 @@ enforce() {
   : > /qdrant/init/killed || true
   kill -KILL "$server"
 }
+# The server creates this file when it has loaded its collections. Its code 101 is a panic.
+loaded=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
+failed_to_load() { [[ $stopping = no && $code = 101 && ! -e $loaded ]]; }
+# tolerance lets the server start without the replicas that it cannot load. It is set only after their files are preserved.
+tolerance=()
 while :; do
   if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
   while fenced; do
     if ends; then exit 0; fi
     sleep 0.5
   done
-  ./qdrant "${arguments[@]}" "$@" &
+  env "${tolerance[@]}" ./qdrant "${arguments[@]}" "$@" &
   server=$!
   enforce >/dev/null 2>&1 &
   # Handle a stop that arrived before the server was started.
@@ -207,11 +214,19 @@ while :; do
     wait "$server" || code=$?
     kill -0 "$server" 2>/dev/null || break
   done
-  if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+  if failed_to_load && [ "${#tolerance[@]}" = 0 ]; then
+    say 'the server has failed to start: trying again without the replicas that it cannot load'
+    each_replica preserve
+    tolerance=(QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true)
+  elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
+    break
+  else
+    tolerance=()
+  fi
   [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
   server='' finisher=''
-  # For the liveness probe. The server creates the file again when it has loaded its collections.
-  rm -f "${QDRANT_INIT_FILE_PATH:-}"
+  # For the liveness probe.
+  rm -f "$loaded"
   mapfile -t arguments < /qdrant/shepherd/arguments
 done
 [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
@@ -222,6 +237,9 @@ if [ "$stopping" = yes ] && [ "$code" = 143 ]; then
   code=0
   wait "$server" || code=$?
   case $code in 127 | -1) code=0 ;; esac
+fi
+if [[ $stopping = no && $code =~ ^(1|101)$ && ! -e $loaded ]]; then
+  say "not starting: the server has failed during its start, and its log names the setting or the damaged file. $remedy"
 fi
 exit "$code"
 {{- else }}

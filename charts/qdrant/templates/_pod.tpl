@@ -109,6 +109,8 @@ securityContext:
   image: {{ include "qdrant.image" . }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   command: [/bin/bash, /qdrant/config/start.sh]
+  # The last line of the script says why the server does not start.
+  terminationMessagePolicy: FallbackToLogsOnError
   {{- with .Values.extraArgs }}
   args:
     {{- toYaml . | nindent 4 }}

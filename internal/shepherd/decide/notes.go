@@ -18,6 +18,7 @@ type Note = protocol.Note
 // Reasons of notes.
 const (
 	LostVolume      = "LostVolume"
+	ShardDamaged    = "ShardDamaged"
 	PodWaits        = "PodWaits"
 	StopHeld        = "StopHeld"
 	StopForced      = "StopForced"

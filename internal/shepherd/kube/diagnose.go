@@ -43,7 +43,17 @@ func diagnoseContainer(pod string, status corev1.ContainerStatus) string {
 	case ended != nil && ended.Reason == "OOMKilled":
 		return fmt.Sprintf("container %s ran out of memory; raise its memory limit with helm upgrade", status.Name)
 	case ended != nil && ended.ExitCode != 0 && status.State.Running == nil:
-		return fmt.Sprintf("container %s exited with code %d; see kubectl logs %s --container %[1]s", status.Name, ended.ExitCode, pod)
+		return fmt.Sprintf("container %s exited with code %d%s; see kubectl logs %s --container %[1]s", status.Name, ended.ExitCode, refusalIn(ended.Message), pod)
 	}
 	return ""
+}
+
+// refusalIn returns the reason that the chart's start script has logged, after a colon, or "".
+func refusalIn(logTail string) string {
+	_, rest, found := strings.Cut(logTail, " start: not starting")
+	if !found {
+		return ""
+	}
+	reason, _, _ := strings.Cut(rest, "\n")
+	return reason
 }

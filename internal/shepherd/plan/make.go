@@ -34,6 +34,7 @@ func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 		d.blocked, d.hindered = nil, map[ShardName]bool{}
 		before := len(d.moves)
 		d.replaceLost()
+		d.recreate()
 		d.repair()
 		d.relieve()
 		d.drain()

@@ -39,6 +39,8 @@ type Goal struct {
 	// Strategy says how to balance. Repair says whether to create replicas that are missing.
 	Strategy Strategy
 	Repair   bool
+	// Recreate are the peers on which replicas that could not be loaded are copied again.
+	Recreate map[clusterapi.PeerID]bool
 	// GivenUp are shards whose loss a person has accepted. Overwrite are those of which that person also gave up the
 	// copies that a peer could not load, whose files are still on its volume.
 	GivenUp, Overwrite map[ShardName]bool

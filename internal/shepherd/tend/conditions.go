@@ -132,11 +132,7 @@ func preconditions(f decide.Snapshot, p topology.ClusterState, w plan.Goal, m pl
 	all = []condition{releaseOf(f), wanted}
 	switch m.Kind {
 	case plan.ReplicateShard, plan.MoveShard:
-		receiver := condition{kind: conditionTarget, peer: m.To}
-		if m.Overwrites { // also on a peer that leaves
-			receiver = condition{kind: conditionActive, peer: m.To, shard: m.Shard}
-		}
-		all = append(all, condition{kind: conditionActive, peer: m.From, shard: m.Shard}, receiver)
+		all = append(all, condition{kind: conditionActive, peer: m.From, shard: m.Shard}, receiverCondition(p, m))
 	case plan.Abandon:
 		all = append(all, condition{kind: conditionLive, peer: m.To}, condition{kind: conditionAway, peer: m.From})
 	case plan.RemovePeer:
@@ -246,4 +242,18 @@ func (g *conditions) tasks(f decide.Snapshot, list []decide.Task) []decide.Task 
 	return slices.DeleteFunc(slices.Clone(list), func(c decide.Task) bool {
 		return !g.confirmed[releaseOf(f)] || !g.confirmed[condition{kind: conditionTask, text: c.String()}]
 	})
+}
+
+// receiverCondition returns what must hold for the peer that receives a shard.
+func receiverCondition(p topology.ClusterState, m plan.Move) condition {
+	shard, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
+	replica, _ := shard.On(m.To)
+	switch {
+	case m.Overwrites: // also on a peer that leaves
+		return condition{kind: conditionActive, peer: m.To, shard: m.Shard}
+	case replica.State == topology.Dummy: // its pod is ready only after this transfer
+		return condition{kind: conditionLive, peer: m.To}
+	default:
+		return condition{kind: conditionTarget, peer: m.To}
+	}
 }

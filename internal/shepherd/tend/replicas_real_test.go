@@ -2,6 +2,8 @@ package tend
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
 // twoPoints starts two servers, and creates the collection words with one shard and two points.
@@ -40,5 +43,24 @@ func TestARealCollectionGetsTheMinimumOfReplicas(t *testing.T) {
 	options := w.realOptions(servers)
 	options.Settings.MinReplicationFactor = 2
 	w.run(options)
+	awaitBothPointsOnEach(t, servers)
+}
+
+func TestARealDamagedReplicaIsRecreatedWithoutAWrite(t *testing.T) {
+	servers := twoPoints(t, 2, "QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true")
+	w := realFixture(t, servers)
+	damaged := servers[1]
+	damaged.Kill()
+	files, err := filepath.Glob(filepath.Join(damaged.Storage(), "collections", "words", "0", "segments", "*", "segment.json"))
+	require.NoError(t, err)
+	require.NoError(t, os.Truncate(files[0], 0))
+	require.NoError(t, damaged.Start(t.Context()))
+	w.pods[1] = kube.Pod{Name: damaged.Name, UID: damaged.Name, Ordinal: 1, Ready: false}
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		_, err := clusterapi.New(damaged.URL(), "").ReplicaStatus(t.Context(), "words", 0)
+		require.ErrorContains(c, err, "has not loaded", "a backup must not choose it")
+	}, patience, 100*time.Millisecond)
+
+	w.run(w.realOptions(servers))
 	awaitBothPointsOnEach(t, servers)
 }

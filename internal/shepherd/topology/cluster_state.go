@@ -59,6 +59,8 @@ type Member struct {
 	Version string
 	// Started is the start time of the server's process; it distinguishes processes on the same volume.
 	Started time.Time
+	// RecoveryMode is true if the peer has reported in this observation that it loads no replica on purpose.
+	RecoveryMode bool
 	// Quota is as of that report too; it is nil for servers before 1.19. A peer that is full answers and serves reads.
 	Quota   *clusterapi.Quota
 	Raft    clusterapi.Raft

@@ -193,6 +193,7 @@ func members(answers []View, statefulSet string) (list []Member, doubts []string
 		m.Answers = true
 		m.Version, m.Started, m.Quota = v.State.Version, v.State.Started, v.State.Quota
 		m.Raft, m.Working, m.Peers = v.Cluster.Raft, v.Cluster.Consensus.Working(), slices.Clone(v.Cluster.Peers)
+		m.RecoveryMode = v.State.RecoveryMode
 		m.Restarting = restarting(v.Cluster.Consensus)
 	}
 	for _, m := range byID {

@@ -198,14 +198,28 @@ func upToDate(me topology.Member, p topology.ClusterState) bool {
 	})
 }
 
-// missing returns what a process still lacks to be whole, or "". A server that is over its quota recovers no replica
-// that has missed a write. It serves all others, so its pod does not wait for those.
-func (g Progress) missing(me topology.Member, p topology.ClusterState, readyz bool) string {
-	waived := map[string]bool{}
-	if me.Quota.Full() != "" {
-		for _, r := range p.Replicas(me.ID) {
-			waived[name(r)] = r.State == clusterapi.Dead
+// unrecoverable returns the server's replicas that nobody can recover now: those that have missed a write while it is over its
+// quota, and damaged ones without an Active twin. It serves all others, so its pod does not wait for these.
+func unrecoverable(me topology.Member, p topology.ClusterState) map[string]bool {
+	// A server that cannot load the data of another version must hold the rollout up.
+	otherVersion := slices.ContainsFunc(p.Members, func(m topology.Member) bool { return m.Version != "" && m.Version != me.Version })
+	full := me.Quota.Full() != ""
+	names := map[string]bool{}
+	for _, r := range p.Replicas(me.ID) {
+		shard, _ := p.Shard(r.Collection, r.Shard)
+		damaged := r.State == topology.Dummy && !me.RecoveryMode && !otherVersion
+		withoutRoom := full && (damaged || r.State == clusterapi.Dead)
+		if withoutRoom || damaged && !p.WholeWithout(shard) {
+			names[name(r)] = true
 		}
+	}
+	return names
+}
+
+// missing returns what a process still lacks to be whole, or "".
+func (g Progress) missing(me topology.Member, p topology.ClusterState, readyz bool) string {
+	waived := unrecoverable(me, p)
+	if me.Quota.Full() != "" || len(waived) > 0 {
 		readyz = readyz || upToDate(me, p)
 	}
 	live, listed := 0, 0

@@ -48,6 +48,12 @@ func TestProgress(t *testing.T) {
 			{fixture: newFixture(3).shard(0, clusterapi.Recovery, active), why: "c/0"},
 			{fixture: newFixture(3).shard(0, active, active), ready: true},
 		}},
+		{"a damaged replica is waited for", []moment{{fixture: well().dummy(0, 0), why: "c/0"}, {fixture: well(), ready: true}}},
+		{"unless it has no Active twin", []moment{{fixture: well().dummy(0, 0).dummy(1, 0), ready: true}}},
+		{"another version or recovery mode is no damage", []moment{
+			{fixture: well().dummy(0, 0).dummy(1, 0).change(0, func(v *topology.View) { v.State.RecoveryMode = true }), why: "c/0"},
+			{fixture: well().dummy(0, 0).dummy(1, 0).change(2, func(v *topology.View) { v.State.Version = "1.20.3" }), why: "c/0"},
+		}},
 		{"once healthy is enough", []moment{
 			{fixture: newFixture(3).shard(0, dead, active).shard(1, dead, active)},
 			{fixture: newFixture(3).shard(0, active, active).shard(1, dead, active), why: "1 shard replicas"},

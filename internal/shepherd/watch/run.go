@@ -65,11 +65,12 @@ func Run(ctx context.Context, options Options) error {
 	if err != nil {
 		return err
 	}
-	var fencing sync.WaitGroup
-	defer fencing.Wait()
+	var background sync.WaitGroup
+	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	fencing.Go(func() { w.fence.Run(ctx) })
+	background.Go(func() { w.fence.Run(ctx) })
+	background.Go(func() { w.releasePreserved(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
 	defer ticker.Stop()
 	for {
