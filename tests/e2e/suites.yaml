@@ -75,6 +75,11 @@ suites:
     uses:
       - "q-shepherd: delete pods"
       - "q-shepherd: get persistentvolumeclaims"
+  - name: healing
+    subject: damaged files and too little memory, on the default installation
+    tests: [TestSelfHealing]
+    needs: [nginx]
+    uses: []
   - name: autoscaling
     subject: the autoscaler, with shepherd and without
     tests: [TestAutoscaling, TestShepherdAutoscaling, TestPageCache]
