@@ -4,7 +4,7 @@
 preserve() {
   local to=storage/.shepherd/damaged/${1#storage/collections/}
   if [ -e "$to" ]; then return; fi
-  rm -rf "$to.new" && mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+  mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
     refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
 }
 # A segment whose creation was interrupted has no points, and the server may delete it.
@@ -14,6 +14,9 @@ has_points() {
 }
 # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
 complete_segment() {
+  # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
+  local ids=$1/mutable_id_tracker.mappings
+  if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
   [[ -e $1/version.info ]] &&
     [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
 }
@@ -42,4 +45,5 @@ each_replica() {
   done
 }
 remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
+rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
 each_replica check_replica

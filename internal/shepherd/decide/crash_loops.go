@@ -2,6 +2,7 @@ package decide
 
 import (
 	"slices"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -17,7 +18,7 @@ func CrashLoops(f Snapshot, p topology.ClusterState) []Task {
 	for ordinal := range f.StatefulSet.Replicas {
 		pod, found := f.Pod(ordinal)
 		answers := slices.ContainsFunc(p.ByPod(pod.Name), func(m topology.Member) bool { return m.Answers })
-		if !found || holdsUpReplacements(f.StatefulSet, pod, answers) {
+		if !found || holdsUpReplacements(f.StatefulSet, pod, answers, stable(p, pod)) {
 			return nil
 		}
 		if !answers && f.StatefulSet.ReplacesFirst(pod) {
@@ -32,11 +33,20 @@ func CrashLoops(f Snapshot, p topology.ClusterState) []Task {
 }
 
 // holdsUpReplacements reports whether a pod is being replaced, or has yet to show that the new revision works. Without a
-// majority no pod becomes ready, so a server that answers at its first start has shown that too.
-func holdsUpReplacements(set kube.StatefulSet, pod kube.Pod, answers bool) bool {
+// majority no pod becomes ready, so a server that answers at its first start, or has run for a while, has shown that too.
+func holdsUpReplacements(set kube.StatefulSet, pod kube.Pod, answers, stable bool) bool {
 	if pod.Deleting && !answers {
 		return true
 	}
-	works := pod.Ready || answers && pod.Restarts == 0
+	works := pod.Ready || stable || answers && pod.Restarts == 0
 	return pod.Revision == set.Revision && !works
+}
+
+// stableAfter is how long a server must run until the kubelet, too, forgets its crashes.
+const stableAfter = 10 * time.Minute
+
+func stable(p topology.ClusterState, pod kube.Pod) bool {
+	return slices.ContainsFunc(p.ByPod(pod.Name), func(m topology.Member) bool {
+		return m.Reported && p.At.Sub(m.Started) >= stableAfter
+	})
 }

@@ -21,6 +21,13 @@ func TestAPodThatCrashesOnAnOldRevision(t *testing.T) {
 	update := func(s *scene, ordinal int, ready bool) {
 		s.f.Pods[ordinal].Revision, s.f.Pods[ordinal].Ready = "new", ready
 	}
+	restartedAgo := func(age time.Duration) func(*scene) {
+		return func(s *scene) {
+			update(s, 2, false)
+			s.f.Pods[2].Restarts = 1
+			s.Views[2].State.Started = now.Add(-age)
+		}
+	}
 	for name, test := range map[string]struct {
 		change func(*scene)
 		want   int
@@ -35,7 +42,8 @@ func TestAPodThatCrashesOnAnOldRevision(t *testing.T) {
 		"not after a single crash":               {func(s *scene) { s.f.Pods[0].Restarts = 0 }, none},
 		"not while its server answers":           {func(s *scene) { s.Views[0].Err = nil }, none},
 		"not while a new pod crashes":            {func(s *scene) { update(s, 2, false); s.crash(2) }, none},
-		"nor between its crashes":                {func(s *scene) { update(s, 2, false); s.f.Pods[2].Restarts = 1 }, none},
+		"nor between its crashes":                {restartedAgo(time.Minute), none},
+		"but long after its last one":            {restartedAgo(time.Hour), 0},
 		"not while a new pod starts":             {func(s *scene) { update(s, 2, false); s.Silence(2) }, none},
 		"not while another pod stops":            {func(s *scene) { s.f.Pods[2].Deleting = true; s.Silence(2) }, none},
 		"not while a pod is missing":             {func(s *scene) { s.f.Pods = s.f.Pods[:2] }, none},

@@ -5,15 +5,20 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // recreatingPeers returns the peers whose unloaded replicas are damaged. Those of a peer in recovery mode are intact, and
-// during a restore a replica is unloaded while it takes a snapshot.
+// during a restore a replica is unloaded while it takes a snapshot. A server that is older than another one may have been
+// rolled back onto intact data of that version.
 func recreatingPeers(p topology.ClusterState, h History) map[clusterapi.PeerID]bool {
 	peers := map[clusterapi.PeerID]bool{}
 	for _, m := range p.Members {
-		peers[m.ID] = m.Reported && !m.RecoveryMode && !h.Restoring
+		older := slices.ContainsFunc(p.Members, func(other topology.Member) bool {
+			return serverversion.Parse(m.Version).Compare(serverversion.Parse(other.Version)) < 0
+		})
+		peers[m.ID] = m.Reported && !m.RecoveryMode && !older && !h.Restoring
 	}
 	return peers
 }

@@ -22,6 +22,8 @@ func TestOnlyDamagedReplicasAreRecreatedOrReported(t *testing.T) {
 	peers := recreatingPeers(p, History{})
 	assert.Equal(t, map[clusterapi.PeerID]bool{1: true, 2: false, 3: false}, peers)
 	assert.False(t, recreatingPeers(p, History{Restoring: true})[1])
+	p.Members[0].Version, p.Members[1].Version = "1.18.3", "1.19.0"
+	assert.False(t, recreatingPeers(p, History{})[1], "a rollback")
 
 	notes := damagedShards(p, peers)
 	require.Len(t, notes, 1)

@@ -50,13 +50,7 @@ func (l *loop) start(ctx context.Context, p topology.ClusterState, m plan.Move) 
 		l.reporter.say(ctx, subject{aboutLoop, "halt"}, slog.LevelWarn, err.Error())
 		return false
 	case errors.Is(err, act.ErrNotYet):
-		if m.Kind == plan.ReplicateShard && m.Overwrites {
-			// The next tend would take the stored request for the one attempt. The next observation stores this too.
-			_ = l.storeComparisons(ctx, *l.comparisons)
-		}
-		if l.executor.retries.failed(subjectOf(m), now) >= l.options.MaxBackoff {
-			l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, "still refused: "+err.Error())
-		}
+		l.postpone(ctx, m, now, err)
 		return true
 	case errors.Is(err, act.ErrLeftBehind):
 		l.options.Log.WarnContext(ctx, "could not delete a temporary snapshot", "error", err.Error())
@@ -134,4 +128,15 @@ func (l *loop) settle(ctx context.Context, p topology.ClusterState) {
 		}
 		return true
 	})
+}
+
+// postpone handles a move that was refused for now.
+func (l *loop) postpone(ctx context.Context, m plan.Move, now time.Time, err error) {
+	if m.Kind == plan.ReplicateShard && m.Overwrites {
+		// The next tend would take the stored request for the one attempt. The next observation stores this too.
+		_ = l.storeComparisons(ctx, *l.comparisons)
+	}
+	if l.executor.retries.failed(subjectOf(m), now) >= l.options.MaxBackoff {
+		l.reporter.say(ctx, subjectOf(m), slog.LevelWarn, "still refused: "+err.Error())
+	}
 }

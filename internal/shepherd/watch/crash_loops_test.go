@@ -8,7 +8,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
-func TestAStopWaitsUntilTheSuccessorOfACrashingPodAnswers(t *testing.T) {
+func TestAStopWaitsUntilTheSuccessorOfACrashingPodIsReady(t *testing.T) {
 	t.Parallel()
 	set := kube.StatefulSet{Replicas: 5, Revision: "new"}
 	unreachable := kube.Pod{Name: "q-1", Ordinal: 1, Revision: "old"}
@@ -21,5 +21,5 @@ func TestAStopWaitsUntilTheSuccessorOfACrashingPodAnswers(t *testing.T) {
 		waitsFor = noteCrashLoops(waitsFor, set, []kube.Pod{pod, unreachable})
 		assert.Equal(t, []string{"q-0"}, waitsFor, "%+v", pod)
 	}
-	assert.Empty(t, noteCrashLoops(waitsFor, set, []kube.Pod{unreachable}))
+	assert.Empty(t, noteCrashLoops(waitsFor, set, []kube.Pod{{Name: "q-0", Revision: "new", Ready: true}, unreachable}))
 }

@@ -199,21 +199,28 @@ func upToDate(me topology.Member, p topology.ClusterState) bool {
 }
 
 // unrecoverable returns the server's replicas that nobody can recover now: those that have missed a write while it is over its
-// quota, and damaged ones without an Active twin. It serves all others, so its pod does not wait for these.
+// quota, and those of a damaged shard without an Active replica. It serves all others, so its pod does not wait for these.
 func unrecoverable(me topology.Member, p topology.ClusterState) map[string]bool {
-	// A server that cannot load the data of another version must hold the rollout up.
-	otherVersion := slices.ContainsFunc(p.Members, func(m topology.Member) bool { return m.Version != "" && m.Version != me.Version })
-	full := me.Quota.Full() != ""
+	full, byDamage := me.Quota.Full() != "", onlyDamageUnloads(me, p)
+	unloaded := func(r topology.Replica) bool { return r.State == topology.Dummy }
 	names := map[string]bool{}
 	for _, r := range p.Replicas(me.ID) {
 		shard, _ := p.Shard(r.Collection, r.Shard)
-		damaged := r.State == topology.Dummy && !me.RecoveryMode && !otherVersion
-		withoutRoom := full && (damaged || r.State == clusterapi.Dead)
-		if withoutRoom || damaged && !p.WholeWithout(shard) {
+		needsRoom := r.State == clusterapi.Dead || byDamage && unloaded(r.Replica)
+		withoutSource := byDamage && slices.ContainsFunc(shard.Replicas, unloaded) && !p.WholeWithout(shard)
+		if full && needsRoom || withoutSource {
 			names[name(r)] = true
 		}
 	}
 	return names
+}
+
+// onlyDamageUnloads reports whether nothing but damage explains unloaded replicas. A server that loads none at all, or whose
+// version differs, may have a revision that does not work, and must hold the rollout up.
+func onlyDamageUnloads(me topology.Member, p topology.ClusterState) bool {
+	otherVersion := slices.ContainsFunc(p.Members, func(m topology.Member) bool { return m.Version != "" && m.Version != me.Version })
+	loadsSome := slices.ContainsFunc(p.Replicas(me.ID), func(r topology.ShardReplica) bool { return r.State != topology.Dummy })
+	return loadsSome && !otherVersion
 }
 
 // missing returns what a process still lacks to be whole, or "".

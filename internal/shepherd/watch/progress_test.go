@@ -50,8 +50,9 @@ func TestProgress(t *testing.T) {
 		}},
 		{"a damaged replica is waited for", []moment{{fixture: well().dummy(0, 0), why: "c/0"}, {fixture: well(), ready: true}}},
 		{"unless it has no Active twin", []moment{{fixture: well().dummy(0, 0).dummy(1, 0), ready: true}}},
-		{"another version or recovery mode is no damage", []moment{
-			{fixture: well().dummy(0, 0).dummy(1, 0).change(0, func(v *topology.View) { v.State.RecoveryMode = true }), why: "c/0"},
+		{"nor is one whose only source is damaged", []moment{{fixture: newFixture(3).shard(0, dead, active).dummy(1, 0), unwell: true, ready: true}}},
+		{"a server of another version, or that loads nothing, holds the rollout up", []moment{
+			{fixture: newFixture(3).shard(0, active).dummy(0, 0), why: "c/0"},
 			{fixture: well().dummy(0, 0).dummy(1, 0).change(2, func(v *topology.View) { v.State.Version = "1.20.3" }), why: "c/0"},
 		}},
 		{"once healthy is enough", []moment{

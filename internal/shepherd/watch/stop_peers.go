@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // This file decides whether the other peers can work without this one.
@@ -104,7 +105,10 @@ func (c StopCase) lastCopy() string {
 	var last []string
 	for _, collection := range c.Picture.Collections {
 		for _, shard := range collection.Shards {
-			_, here := shard.On(c.Self.Peer)
+			own, here := shard.On(c.Self.Peer)
+			if own.State == topology.Dummy && !c.leaves() {
+				continue // it serves nothing, and its files stay
+			}
 			several := c.leaves() || collection.Wanted(shard, joined) > 1 || len(shard.Replicas) > 1
 			if here && several && !c.Picture.WholeWithout(shard, append(full, c.Self.Peer)...) {
 				last = append(last, fmt.Sprintf("%s/%d", collection.Name, shard.ID))

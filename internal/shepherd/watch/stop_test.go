@@ -64,6 +64,7 @@ func TestMayStop(t *testing.T) {
 		{name: "but not before clients have heard", edits: []edit{permitted, func(c *StopCase) { c.Held = time.Second }}, reason: ForMinHold},
 
 		{name: "the other copy was not loaded, though the consensus calls it Active", edits: []edit{picture(well().dummy(1, 0))}, reason: ForShards},
+		{name: "neither copy was loaded", edits: []edit{picture(well().dummy(0, 0).dummy(1, 0))}, permit: true, reason: ForPermit},
 		{name: "the own copy was not loaded, and another one was", edits: []edit{picture(well().dummy(0, 0))}, permit: true, reason: ForPermit},
 		{name: "the peer with the other copy does not report its shards", edits: []edit{picture(well().change(1, func(v *topology.View) { v.StateErr = errors.New("busy") }))},
 			reason: ForShards},
