@@ -125,8 +125,8 @@ generate: ## Generate the chart's schema and values table from values.yaml, copy
 	go run ./tools/gen
 
 golden: ## Update the rendered manifests in tests/render/testdata. Review the difference.
-	go vet ./tests/render
-	go test ./tests/render -run Golden -update || git diff --stat -- tests/render/testdata
+	go test -vet=off -run "^$$" ./tests/render
+	go test -vet=off ./tests/render -run Golden -update || git diff --stat -- tests/render/testdata
 
 lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION) $(BIN)/.actionlint-$(ACTIONLINT_VERSION) $(VULNDB)/index/db.json ## Check Go, its modules, the chart, the scripts and the workflows.
 	golangci-lint run ./... ./client/...

@@ -12,7 +12,7 @@ Connect
 Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
 Test it            helm test q -n qdrant-test
 
-Take Qdrant 1.19.2: the patches since 1.19.0 fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
+Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
 
 Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
@@ -65,6 +65,7 @@ data:
       enable_cors: false
       enable_static_content: true
       enable_tls: false
+      enforce_internal_auth: false
       grpc_port: 6334
       host: 0.0.0.0
       http_port: 6333
@@ -105,6 +106,11 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # `shepherd status` shows this line.
+    refuse() {
+      say "not starting: $*"
+      exit 1
+    }
     # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
     for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
       if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
@@ -115,10 +121,59 @@ data:
     done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
     if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
-      say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
-      exit 1
+      refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
     fi
     arguments=()
+    
+    # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
+    # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
+    # before that. The sidecar removes them when the replica is Active again.
+    preserve() {
+      local to=storage/.shepherd/damaged/${1#storage/collections/}
+      if [ -e "$to" ]; then return; fi
+      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+        refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+    }
+    # A segment whose creation was interrupted has no points, and the server may delete it.
+    has_points() {
+      [[ $1 != *.deleted ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
+    }
+    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
+    complete_segment() {
+      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
+      local ids=$1/mutable_id_tracker.mappings
+      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
+      [[ -e $1/version.info ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    }
+    # check_replica finds the damage with which the server would start, and lose points.
+    check_replica() {
+      local replica=$1 collection=${1%/*} segment file
+      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
+      local flag=$collection/shard_${replica##*/}.initializing
+      if [ -s "$flag" ]; then rm "$flag"; fi
+      for segment in "$replica"/segments/*; do
+        has_points "$segment" || continue
+        for file in "$collection/config.json" "$replica/replica_state.json"; do
+          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+        done
+        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
+        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        preserve "$replica"
+        echo "$segment" > "$flag"
+      done
+    }
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    each_replica() {
+      local replica
+      for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
+        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+      done
+    }
+    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
+    rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
+    each_replica check_replica
     exec ./qdrant "${arguments[@]}" "$@"
   start-with-shepherd.sh: |
     #!/bin/bash
@@ -127,6 +182,11 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # `shepherd status` shows this line.
+    refuse() {
+      say "not starting: $*"
+      exit 1
+    }
     # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
     for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
       if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
@@ -137,8 +197,7 @@ data:
     done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
     if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
-      say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
-      exit 1
+      refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
     fi
     arguments=()
     # The arguments that the init container chose, one per line.
@@ -148,6 +207,56 @@ data:
       mapfile -t arguments < /qdrant/shepherd/arguments-once
     fi
     : > /qdrant/init/started
+    
+    # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
+    # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
+    # before that. The sidecar removes them when the replica is Active again.
+    preserve() {
+      local to=storage/.shepherd/damaged/${1#storage/collections/}
+      if [ -e "$to" ]; then return; fi
+      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+        refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+    }
+    # A segment whose creation was interrupted has no points, and the server may delete it.
+    has_points() {
+      [[ $1 != *.deleted ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
+    }
+    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
+    complete_segment() {
+      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
+      local ids=$1/mutable_id_tracker.mappings
+      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
+      [[ -e $1/version.info ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    }
+    # check_replica finds the damage with which the server would start, and lose points.
+    check_replica() {
+      local replica=$1 collection=${1%/*} segment file
+      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
+      local flag=$collection/shard_${replica##*/}.initializing
+      if [ -s "$flag" ]; then rm "$flag"; fi
+      for segment in "$replica"/segments/*; do
+        has_points "$segment" || continue
+        for file in "$collection/config.json" "$replica/replica_state.json"; do
+          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+        done
+        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
+        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        preserve "$replica"
+        echo "$segment" > "$flag"
+      done
+    }
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    each_replica() {
+      local replica
+      for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
+        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+      done
+    }
+    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
+    rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
+    each_replica check_replica
     
     # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
     ask() {
@@ -240,13 +349,18 @@ data:
       : > /qdrant/init/killed || true
       kill -KILL "$server"
     }
+    # The server creates this file when it has loaded its collections. Its code 101 is a panic.
+    loaded=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
+    failed_to_load() { [[ $stopping = no && $code = 101 && ! -e $loaded ]]; }
+    # tolerance lets the server start without the replicas that it cannot load. It is set only after their files are preserved.
+    tolerance=()
     while :; do
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
         if ends; then exit 0; fi
         sleep 0.5
       done
-      ./qdrant "${arguments[@]}" "$@" &
+      env "${tolerance[@]}" ./qdrant "${arguments[@]}" "$@" &
       server=$!
       enforce >/dev/null 2>&1 &
       # Handle a stop that arrived before the server was started.
@@ -257,11 +371,19 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      if failed_to_load && [ "${#tolerance[@]}" = 0 ]; then
+        say 'the server has failed to start: trying again without the replicas that it cannot load'
+        each_replica preserve
+        tolerance=(QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true)
+      elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
+        break
+      else
+        tolerance=()
+      fi
       [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
       server='' finisher=''
-      # For the liveness probe. The server creates the file again when it has loaded its collections.
-      rm -f "${QDRANT_INIT_FILE_PATH:-}"
+      # For the liveness probe.
+      rm -f "$loaded"
       mapfile -t arguments < /qdrant/shepherd/arguments
     done
     [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
@@ -272,6 +394,9 @@ data:
       code=0
       wait "$server" || code=$?
       case $code in 127 | -1) code=0 ;; esac
+    fi
+    if [[ $stopping = no && $code =~ ^(1|101)$ && ! -e $loaded ]]; then
+      say "not starting: the server has failed during its start, and its log names the setting or the damaged file. $remedy"
     fi
     exit "$code"
 ---
@@ -377,6 +502,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    rollingUpdate:
+      partition: 0
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -393,7 +520,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 648a8e738d16684252c319e28c3ce783128b493dc9da4ad2945a7d00b9555541
+        checksum/config: a9ce5aa118d7471de9393dda9eaf46304feb8b1edb8f80f6219b4864f210cd36
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -413,6 +540,8 @@ spec:
           image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
+          # The last line of the script says why the server does not start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:

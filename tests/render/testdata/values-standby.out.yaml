@@ -23,7 +23,7 @@ Clients that can connect (networkPolicy.clients)
 WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
   Set that label in metrics.serviceMonitor.labels and metrics.prometheusRule.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
 
-Take Qdrant 1.19.2: the patches since 1.19.0 fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
+Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
 
 Protections that are off
   - volume snapshots (volumeSnapshots.enabled)
@@ -128,6 +128,11 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # `shepherd status` shows this line.
+    refuse() {
+      say "not starting: $*"
+      exit 1
+    }
     # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
     for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
       if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
@@ -138,9 +143,12 @@ data:
     done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
     if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
-      say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
-      exit 1
+      refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
     fi
+    # Only the consensus gives a collection a UUID.
+    grep -ls '"uuid":null' storage/collections/*/config.json | while read -r config; do
+      say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
+    done || true
     arguments=()
     
     scheme=https
@@ -163,13 +171,17 @@ data:
     }
     # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
     joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    if ! joined && compgen -G 'storage/collections/*' >/dev/null; then
+      refuse 'the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later.' \
+        'Set cluster.enabled=false and restore a backup into a new release (docs/operations/cluster-mode.md),' \
+        'or accept that with cluster.allowUnclusteredData=true'
+    fi
     # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
     # The official chart writes addresses without a namespace.
     knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
     if joined && grep -q '://[a-z]' storage/raft_state.json &&
       ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
-      say 'not starting: the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
-      exit 1
+      refuse 'the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
     fi
     
     # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
@@ -195,6 +207,56 @@ data:
       fi
     fi
     arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    
+    # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
+    # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
+    # before that. The sidecar removes them when the replica is Active again.
+    preserve() {
+      local to=storage/.shepherd/damaged/${1#storage/collections/}
+      if [ -e "$to" ]; then return; fi
+      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+        refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+    }
+    # A segment whose creation was interrupted has no points, and the server may delete it.
+    has_points() {
+      [[ $1 != *.deleted ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
+    }
+    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
+    complete_segment() {
+      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
+      local ids=$1/mutable_id_tracker.mappings
+      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
+      [[ -e $1/version.info ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    }
+    # check_replica finds the damage with which the server would start, and lose points.
+    check_replica() {
+      local replica=$1 collection=${1%/*} segment file
+      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
+      local flag=$collection/shard_${replica##*/}.initializing
+      if [ -s "$flag" ]; then rm "$flag"; fi
+      for segment in "$replica"/segments/*; do
+        has_points "$segment" || continue
+        for file in "$collection/config.json" "$replica/replica_state.json"; do
+          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+        done
+        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
+        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        preserve "$replica"
+        echo "$segment" > "$flag"
+      done
+    }
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    each_replica() {
+      local replica
+      for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
+        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+      done
+    }
+    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
+    rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
+    each_replica check_replica
     exec ./qdrant "${arguments[@]}" "$@"
   start-with-shepherd.sh: |
     #!/bin/bash
@@ -203,6 +265,11 @@ data:
     # The soft limit of open files is often 1024, but every segment opens several files.
     ulimit -Sn "$(ulimit -Hn)"
     say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # `shepherd status` shows this line.
+    refuse() {
+      say "not starting: $*"
+      exit 1
+    }
     # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
     for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
       if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
@@ -213,9 +280,12 @@ data:
     done
     # From 1.19 on, the server takes an empty key for none, and accepts every request.
     if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
-      say 'not starting: the API key is empty, and the server would accept every request. Write a key into its Secret'
-      exit 1
+      refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
     fi
+    # Only the consensus gives a collection a UUID.
+    grep -ls '"uuid":null' storage/collections/*/config.json | while read -r config; do
+      say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
+    done || true
     arguments=()
     # The arguments that the init container chose, one per line.
     mapfile -t arguments < /qdrant/shepherd/arguments
@@ -224,6 +294,56 @@ data:
       mapfile -t arguments < /qdrant/shepherd/arguments-once
     fi
     : > /qdrant/init/started
+    
+    # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
+    # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
+    # before that. The sidecar removes them when the replica is Active again.
+    preserve() {
+      local to=storage/.shepherd/damaged/${1#storage/collections/}
+      if [ -e "$to" ]; then return; fi
+      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+        refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+    }
+    # A segment whose creation was interrupted has no points, and the server may delete it.
+    has_points() {
+      [[ $1 != *.deleted ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
+    }
+    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
+    complete_segment() {
+      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
+      local ids=$1/mutable_id_tracker.mappings
+      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
+      [[ -e $1/version.info ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    }
+    # check_replica finds the damage with which the server would start, and lose points.
+    check_replica() {
+      local replica=$1 collection=${1%/*} segment file
+      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
+      local flag=$collection/shard_${replica##*/}.initializing
+      if [ -s "$flag" ]; then rm "$flag"; fi
+      for segment in "$replica"/segments/*; do
+        has_points "$segment" || continue
+        for file in "$collection/config.json" "$replica/replica_state.json"; do
+          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+        done
+        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
+        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        preserve "$replica"
+        echo "$segment" > "$flag"
+      done
+    }
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    each_replica() {
+      local replica
+      for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
+        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+      done
+    }
+    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
+    rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
+    each_replica check_replica
     
     # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
     ask() {
@@ -316,13 +436,18 @@ data:
       : > /qdrant/init/killed || true
       kill -KILL "$server"
     }
+    # The server creates this file when it has loaded its collections. Its code 101 is a panic.
+    loaded=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
+    failed_to_load() { [[ $stopping = no && $code = 101 && ! -e $loaded ]]; }
+    # tolerance lets the server start without the replicas that it cannot load. It is set only after their files are preserved.
+    tolerance=()
     while :; do
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
         if ends; then exit 0; fi
         sleep 0.5
       done
-      ./qdrant "${arguments[@]}" "$@" &
+      env "${tolerance[@]}" ./qdrant "${arguments[@]}" "$@" &
       server=$!
       enforce >/dev/null 2>&1 &
       # Handle a stop that arrived before the server was started.
@@ -333,11 +458,19 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then break; fi
+      if failed_to_load && [ "${#tolerance[@]}" = 0 ]; then
+        say 'the server has failed to start: trying again without the replicas that it cannot load'
+        each_replica preserve
+        tolerance=(QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true)
+      elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
+        break
+      else
+        tolerance=()
+      fi
       [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
       server='' finisher=''
-      # For the liveness probe. The server creates the file again when it has loaded its collections.
-      rm -f "${QDRANT_INIT_FILE_PATH:-}"
+      # For the liveness probe.
+      rm -f "$loaded"
       mapfile -t arguments < /qdrant/shepherd/arguments
     done
     [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
@@ -348,6 +481,9 @@ data:
       code=0
       wait "$server" || code=$?
       case $code in 127 | -1) code=0 ;; esac
+    fi
+    if [[ $stopping = no && $code =~ ^(1|101)$ && ! -e $loaded ]]; then
+      say "not starting: the server has failed during its start, and its log names the setting or the damaged file. $remedy"
     fi
     exit "$code"
 ---
@@ -2062,7 +2198,7 @@ spec:
         annotations:
           description: Requests that need this shard fail.
           runbook: GET /collections/<name>/cluster shows the shard. Start the peer that
-            holds it, or restore the collection from a snapshot.
+            holds it, or restore the collection from a backup.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantShardUnavailable.md
           summary: A Qdrant shard has no active replica
         expr: |-
@@ -2091,8 +2227,8 @@ spec:
             in a cluster of three or more peers. The shard cannot be read while that peer
             restarts, and is lost with its disk.
           runbook: Find the shard with GET /collections/<name>/cluster, and replicate
-            it (replicate_shard) to a peer that has no replica. Qdrant does not re-create
-            replicas by itself.
+            it (replicate_shard) to a peer that has no replica. If applications ask for
+            one replica, set collection.minReplicationFactor, and shepherd adds more.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantReplicasMissing.md
           summary: A Qdrant shard has only one active replica
         expr: |-
@@ -2402,9 +2538,9 @@ spec:
           description: 'For 5 minutes, {{ $value }} replicas of {{ $labels.collection
             }} have had no data: their peers could not load them, or run in recovery mode.
             Qdrant still lists them as Active, and requests to them fail.'
-          runbook: '/shepherd status shows the shards and the peers. The log of the peer
-            has the reason, such as a damaged file. Do not delete the volume: it may hold
-            the only copy.'
+          runbook: /shepherd status shows the shards and the peers. The log of the peer
+            has the reason, such as a damaged file. If the shard has no Active replica,
+            keep the volume, and get the collection back with shepherd restore.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasNotLoaded.md
           summary: Qdrant peers could not load replicas of collection {{ $labels.collection
             }}
@@ -2508,6 +2644,19 @@ spec:
         expr: max by (namespace, job, collection) (shepherd_unindexed_vectors{namespace="qdrant-test",
           job="q-shepherd"}) > 0
         for: 30m
+        labels:
+          severity: warning
+      - alert: ShepherdCollectionRed
+        annotations:
+          description: An optimizer or an update has failed on {{ $value }} replicas.
+            The usual cause is a lack of disk space.
+          runbook: /shepherd status names the pods, whose logs have the error, and the
+            request that clears the status.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCollectionRed.md
+          summary: Collection {{ $labels.collection }} is red
+        expr: max by (namespace, job, collection) (shepherd_red_replicas{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 5m
         labels:
           severity: warning
       - alert: ShepherdAuditNotShipped
@@ -4660,11 +4809,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # The holder of the stop permit, for `shepherd status`.
+  # The stop permit, which a repair holds while it begins.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: ["q-qdrant-stop"]
-    verbs: [get]
+    verbs: [get, update]
   # The state for the admission policy, and the entries that people set.
   - apiGroups: [""]
     resources: [configmaps]
@@ -4769,6 +4918,8 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+    rollingUpdate:
+      partition: 0
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -4785,7 +4936,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 41a85f0a4e61b2220ca5259d3b448b65585647073072bf7466bdf09c37e7fb9a
+        checksum/config: a31935c25ea973e87d7bf558b1580287c59039c78a1c631c1a30aeea5b0cb62b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -4930,6 +5081,8 @@ spec:
           image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
+          # The last line of the script says why the server does not start.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: POD_NAME
               valueFrom:
