@@ -66,11 +66,9 @@ func TestNotes(t *testing.T) {
 		"another server":                    {values: `image: {tag: v1.18.2-unprivileged}`, want: []string{"Qdrant 1.18.2 as release q "}},
 		"an old patch":                      {want: []string{"Take Qdrant 1.19.2: "}},
 		"an old untested patch":             {values: `image: {tag: v1.20.0, allowUntestedMinor: "1.20"}`, want: []string{"Take Qdrant 1.20.3: "}},
-		"a secret in config": {values: `config: {storage: {snapshots_config: {azure_config: {sas_token: hush}}}}`,
-			want: []string{"WARNING: config has secrets", "- sas_token"}, not: []string{"hush"}},
-		"the newest patch":           {values: `image: {tag: v1.19.2}`, not: []string{"Take Qdrant"}},
-		"a server that is not known": {values: `image: {tag: latest}`, want: []string{"Qdrant as release q "}},
-		"where to look":              {want: []string{"CreateContainerConfigError", "ImagePullBackOff", images.QdrantDefault, "Pending", "get pvc"}},
+		"the newest patch":                  {values: `image: {tag: v1.19.2}`, not: []string{"Take Qdrant"}},
+		"a server that is not known":        {values: `image: {tag: latest}`, want: []string{"Qdrant as release q "}},
+		"where to look":                     {want: []string{"CreateContainerConfigError", "ImagePullBackOff", images.QdrantDefault, "Pending", "get pvc"}},
 	}, func(t *testing.T, c struct {
 		values  string
 		options []chart.Option
@@ -134,4 +132,12 @@ func TestTheNotesWarnIfAWriteNeedsEveryReplica(t *testing.T) {
 	} {
 		assert.Equal(t, warns, strings.Contains(chart.Render(t, values).Notes, "WARNING: collection.writeConsistencyFactor"), values)
 	}
+}
+
+// Render would refuse the secret in the ConfigMap.
+func TestNotesWarnOfSecretsInConfig(t *testing.T) {
+	t.Parallel()
+	files, err := chart.Files(t, `config: {storage: {snapshots_config: {azure_config: {sas_token: hush}}}}`)
+	require.NoError(t, err)
+	assert.Regexp(t, `WARNING: config has secrets.*\n  - sas_token\n`, files["templates/NOTES.txt"])
 }

@@ -85,6 +85,7 @@ func TestRoles(t *testing.T) {
 				"patch persistentvolumeclaims qdrant-storage-q-qdrant-0..99",
 				"patch persistentvolumeclaims qdrant-storage-q-qdrant-0..99,qdrant-snapshots-q-qdrant-0..99,qdrant-audit-q-qdrant-0..99",
 				"update configmaps q-shepherd",
+				"update leases.coordination.k8s.io q-qdrant-stop",
 				"update leases.coordination.k8s.io q-shepherd",
 				"update statefulsets/scale.apps q-qdrant",
 				"watch persistentvolumeclaims",

@@ -34,7 +34,7 @@ func TestStartOnCollectionsFromOutsideACluster(t *testing.T) {
 	}, func(t *testing.T, c start) {
 		p := newPeer(t, "q-qdrant-0", c.values).state(t, c.state)
 		p.file(t, "collections/c/config.json", `{"uuid":null}`).start(t)
-		<-p.done
+		require.Error(t, <-p.done, "the stub of the server fails too")
 		assert.Regexp(t, c.says, p.stderr.String())
 		_, err := os.Stat(filepath.Join(p.dir, "started"))
 		assert.Equal(t, c.starts, err == nil)
@@ -82,7 +82,7 @@ func TestStartFindsDamageThatTheServerWouldHide(t *testing.T) {
 		"no replica states":   {missing: "replica_state.json", refused: true},
 	}, func(t *testing.T, c damage) {
 		p := newPeer(t, "q-qdrant-0", "").replica(t, strings.Fields(c.missing)...).start(t)
-		<-p.done
+		require.Error(t, <-p.done, "the stub of the server fails too")
 		assert.Equal(t, c.unloaded, p.has(notLoaded))
 		assert.Equal(t, c.unloaded, p.has(preservedIDs))
 		assert.Equal(t, !c.refused, p.has("../started"))
@@ -117,7 +117,7 @@ func TestStartToleratesLoadErrorsOnlyWithPreservedFiles(t *testing.T) {
 		if c.earlier != "" {
 			p.file(t, preservedIDs, c.earlier)
 		}
-		<-p.start(t).done
+		require.Error(t, <-p.start(t).done)
 		assert.Equal(t, c.code, p.cmd.ProcessState.ExitCode())
 		assert.Contains(t, p.stderr.String(), c.says)
 		preserved, _ := os.ReadFile(filepath.Join(p.dir, "storage", preservedIDs))

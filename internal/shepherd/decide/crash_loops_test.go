@@ -21,13 +21,6 @@ func TestAPodThatCrashesOnAnOldRevision(t *testing.T) {
 	update := func(s *scene, ordinal int, ready bool) {
 		s.f.Pods[ordinal].Revision, s.f.Pods[ordinal].Ready = "new", ready
 	}
-	restartedAgo := func(age time.Duration) func(*scene) {
-		return func(s *scene) {
-			update(s, 2, false)
-			s.f.Pods[2].Restarts = 1
-			s.Views[2].State.Started = now.Add(-age)
-		}
-	}
 	for name, test := range map[string]struct {
 		change func(*scene)
 		want   int
@@ -42,8 +35,7 @@ func TestAPodThatCrashesOnAnOldRevision(t *testing.T) {
 		"not after a single crash":               {func(s *scene) { s.f.Pods[0].Restarts = 0 }, none},
 		"not while its server answers":           {func(s *scene) { s.Views[0].Err = nil }, none},
 		"not while a new pod crashes":            {func(s *scene) { update(s, 2, false); s.crash(2) }, none},
-		"nor between its crashes":                {restartedAgo(time.Minute), none},
-		"but long after its last one":            {restartedAgo(time.Hour), 0},
+		"nor between its crashes":                {func(s *scene) { update(s, 2, false); s.f.Pods[2].Restarts = 1 }, none},
 		"not while a new pod starts":             {func(s *scene) { update(s, 2, false); s.Silence(2) }, none},
 		"not while another pod stops":            {func(s *scene) { s.f.Pods[2].Deleting = true; s.Silence(2) }, none},
 		"not while a pod is missing":             {func(s *scene) { s.f.Pods = s.f.Pods[:2] }, none},
@@ -73,4 +65,17 @@ func TestAPodThatCrashesOnAnOldRevision(t *testing.T) {
 			assert.Equal(t, test.want, tasks[0].(deletePod).pod.Ordinal)
 		})
 	}
+}
+
+func TestAnOldRestartOfANewPodHoldsNothingUp(t *testing.T) {
+	t.Parallel()
+	s := wellScene(3)
+	s.f.StatefulSet.Revision = "new"
+	s.crash(0)
+	s.f.Pods[0].Revision = "old"
+	updated := &s.f.Pods[2]
+	updated.Revision, updated.Ready, updated.Restarts = "new", false, 1
+	later := s.State()
+	later.At = later.At.Add(stableAfter)
+	assert.Len(t, CrashLoops(s.f, later), 1)
 }
