@@ -55,12 +55,23 @@ func allHave(ctx context.Context, all []nodes.Node, image string) bool {
 		return false
 	}
 	for _, node := range all {
-		id, err := nodeutils.ImageID(node, image)
-		if err != nil || id != strings.TrimSpace(string(wanted)) {
+		listing, err := kindexec.OutputLines(node.CommandContext(ctx, "ctr", "--namespace=k8s.io", "images", "list"))
+		if err != nil || !namesSameImage(listing, image, strings.TrimSpace(string(wanted))) {
 			return false
 		}
 	}
 	return true
+}
+
+// namesSameImage reports whether a name and an id have the same digest in the listing of ctr.
+func namesSameImage(listing []string, name, id string) bool {
+	digests := map[string]string{}
+	for _, line := range listing {
+		if columns := strings.Fields(line); len(columns) > 2 {
+			digests[columns[0]] = columns[2]
+		}
+	}
+	return digests[name] != "" && digests[name] == digests[id]
 }
 
 // workers leaves out the control plane, which is tainted, unless it is the only node.
