@@ -53,6 +53,7 @@ func (p *peer) replica(t *testing.T, except ...string) *peer {
 	for _, name := range []string{
 		"collections/c/config.json", "collections/c/0/shard_config.json", "collections/c/0/replica_state.json",
 		segment + "segment.json", segment + "version.info", segment + "mutable_id_tracker.mappings", segment + "mutable_id_tracker.versions",
+		segment + "vector_storage/matrix.dat", segment + "vector_storage/deleted.dat",
 	} {
 		if !slices.Contains(except, filepath.Base(name)) {
 			p.file(t, name, "data")
@@ -75,6 +76,7 @@ func TestStartFindsDamageThatTheServerWouldHide(t *testing.T) {
 	each(t, map[string]damage{
 		"none":                {},
 		"no version":          {missing: "version.info", unloaded: true},
+		"no vectors":          {missing: "matrix.dat", unloaded: true},
 		"no ids":              {missing: "mutable_id_tracker.mappings", unloaded: true},
 		"an interrupted save": {missing: "version.info mutable_id_tracker.mappings mutable_id_tracker.versions"},
 		"an interrupted drop": {missing: "shard_config.json replica_state.json"},

@@ -202,14 +202,27 @@ data:
       [[ $1 != *.deleted ]] &&
         [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
     }
-    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
-    complete_segment() {
-      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
-      local ids=$1/mutable_id_tracker.mappings
-      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
-      [[ -e $1/version.info ]] &&
-        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    # The server takes a segment without ids for empty, and deletes points without versions.
+    has_ids() {
+      local mutable=$1/mutable_id_tracker
+      if [ -s "$mutable.mappings" ]; then
+        # A flush writes the ids, then the versions, then segment.json.
+        [[ -s $mutable.versions || ! $1/segment.json -nt $mutable.mappings ]]
+      elif [ -s "$1/id_tracker.mappings" ]; then
+        ! cmp -s -n 16 "$1/id_tracker.mappings" /dev/zero
+      else
+        [ -s "$1/id_tracker.i2e" ]
+      fi
     }
+    # The server creates a missing file of vectors anew, and then serves the points without them.
+    has_vectors() {
+      local storage
+      for storage in "$1"/vector_storage*; do
+        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then return 1; fi
+      done
+    }
+    # The server deletes a segment without a version.
+    complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
     # check_replica finds the damage with which the server would start, and lose points.
     check_replica() {
       local replica=$1 collection=${1%/*} segment file
@@ -222,7 +235,7 @@ data:
           [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
         done
         if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
-        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See docs/operations/damaged-files.md"
         preserve "$replica"
         echo "$segment" > "$flag"
       done
@@ -289,14 +302,27 @@ data:
       [[ $1 != *.deleted ]] &&
         [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
     }
-    # The server deletes a segment without a version, and takes one without its ids for empty. It reports neither.
-    complete_segment() {
-      # It also deletes points without versions. A flush writes the ids, then the versions, then segment.json.
-      local ids=$1/mutable_id_tracker.mappings
-      if [[ -s $ids && ! -s $1/mutable_id_tracker.versions && $1/segment.json -nt $ids ]]; then return 1; fi
-      [[ -e $1/version.info ]] &&
-        [[ -s $1/mutable_id_tracker.mappings || -s $1/id_tracker.mappings || -s $1/id_tracker.i2e ]]
+    # The server takes a segment without ids for empty, and deletes points without versions.
+    has_ids() {
+      local mutable=$1/mutable_id_tracker
+      if [ -s "$mutable.mappings" ]; then
+        # A flush writes the ids, then the versions, then segment.json.
+        [[ -s $mutable.versions || ! $1/segment.json -nt $mutable.mappings ]]
+      elif [ -s "$1/id_tracker.mappings" ]; then
+        ! cmp -s -n 16 "$1/id_tracker.mappings" /dev/zero
+      else
+        [ -s "$1/id_tracker.i2e" ]
+      fi
     }
+    # The server creates a missing file of vectors anew, and then serves the points without them.
+    has_vectors() {
+      local storage
+      for storage in "$1"/vector_storage*; do
+        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then return 1; fi
+      done
+    }
+    # The server deletes a segment without a version.
+    complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
     # check_replica finds the damage with which the server would start, and lose points.
     check_replica() {
       local replica=$1 collection=${1%/*} segment file
@@ -309,7 +335,7 @@ data:
           [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
         done
         if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
-        say "warning: $segment lacks its version or its ids, so the server does not load this replica. See docs/operations/damaged-files.md"
+        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See docs/operations/damaged-files.md"
         preserve "$replica"
         echo "$segment" > "$flag"
       done
@@ -691,7 +717,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 4501a55d9cd765c6b24ca7d545ba52447b93910835123b797b5230ceca74e19b
+        checksum/config: c9bda3020023a4248e2fc62373250b700f2bde8822fe2f9faa38069763a05c7b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
