@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/qdrant/go-client/qdrant"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
@@ -18,12 +20,16 @@ func consensusTimedOut(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "Waiting for consensus operation commit failed")
 }
 
-// awaitCreated waits until a collection exists and all of its replicas are Active.
-func awaitCreated(ctx context.Context, client *qdrant.Client, name string) error {
+// awaitCreated waits until a collection exists and all of its replicas are Active. While it does not exist, the request is
+// sent again, because an election drops a proposal.
+func awaitCreated(ctx context.Context, client *qdrant.Client, request *qdrant.CreateCollection) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	return wait.Until(ctx, "the consensus", wait.Options{}, func(ctx context.Context) error {
-		info, err := client.GetCollectionClusterInfo(ctx, name)
+		info, err := client.GetCollectionClusterInfo(ctx, request.GetCollectionName())
+		if status.Code(err) == codes.NotFound {
+			return client.CreateCollection(ctx, request)
+		}
 		if err != nil {
 			return err
 		}

@@ -46,4 +46,7 @@ func TestCreateOutlastsASlowConsensus(t *testing.T) {
 
 	server.FailCalls(qdranttest.CallFault{Method: "Collections/Create", Times: 1, Late: true, Code: codes.Internal, Message: slowConsensus})
 	require.NoError(t, workload.Create(t.Context(), client, workload.Words("words", 1, 1)))
+
+	server.FailCalls(qdranttest.CallFault{Method: "Collections/Create", Times: 2, Code: codes.Internal, Message: slowConsensus})
+	require.NoError(t, workload.Create(t.Context(), client, workload.Words("dropped", 1, 1)), "an election has dropped the proposal")
 }

@@ -105,7 +105,7 @@ func Create(ctx context.Context, client *qdrant.Client, c Collection) error {
 	}
 	err := client.CreateCollection(ctx, request)
 	if consensusTimedOut(err) {
-		err = awaitCreated(ctx, client, c.Name)
+		err = awaitCreated(ctx, client, request)
 	}
 	if err != nil {
 		return fmt.Errorf("creating collection %s: %w", c.Name, err)
