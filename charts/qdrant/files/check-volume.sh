@@ -4,8 +4,9 @@
 preserve() {
   local to=storage/.shepherd/damaged/${1#storage/collections/}
   if [ -e "$to" ]; then return; fi
-  mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+  if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
     refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+  fi
 }
 # A segment whose creation was interrupted has no points, and the server may delete it.
 has_points() {

@@ -192,8 +192,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -292,8 +293,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -1280,7 +1282,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 98adc7b1a5d56757534671b990d4933ce105f409820c1997e9b377b5e0cab554
+        checksum/config: 742178e350a8ab1c8295cc4afcefd10514f8404f8c9ecd4cda0bba16eb02ca73
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

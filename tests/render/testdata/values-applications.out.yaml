@@ -212,8 +212,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -312,8 +313,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -2943,7 +2945,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 9da6398a671aae58220a6510fa962c0f22c2f248af434e30097fe2a4ea047b4b
+        checksum/config: 5f30424d749265701e9400de6338b7f4a9896e95069e0c20c635958cd06e2a24
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

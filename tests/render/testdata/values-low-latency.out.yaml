@@ -210,8 +210,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -310,8 +311,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -3772,7 +3774,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 09db935ad3792806c4daebbe683e172867d49f1a6b3cba165da592cdaddb28ae
+        checksum/config: 26208098c236fcc53c08a5a3dacba8a32ba9f13a77e6bfe4b2fc240ea5c69b35
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

@@ -199,8 +199,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -299,8 +300,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -722,7 +724,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2af5f7b6e3c05ec464f60b27d7e45c4a11e71bcac7f8c0bc723647dc62ec7899
+        checksum/config: 11bf2f1b2d91d1c99446f9595ce8a92be6a0a5ec2c04952dd77c3f2e52647ccd
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -210,8 +210,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -310,8 +311,9 @@ data:
     preserve() {
       local to=storage/.shepherd/damaged/${1#storage/collections/}
       if [ -e "$to" ]; then return; fi
-      mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to" ||
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
     }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
@@ -3772,7 +3774,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 28c31d005e9d9d9cd0c3d08acccc75e9092d92c6edd07ded349a389ac710f889
+        checksum/config: e6bdd110d193157b7f44d2dba4bf95986a7e2b2b66ca775fcb20e2814788d941
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
