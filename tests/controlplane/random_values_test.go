@@ -33,9 +33,6 @@ func renders(t *testing.T) int {
 	t.Helper()
 	text, given := os.LookupEnv("RANDOM_VALUES")
 	if !given || text == "" {
-		if testing.Short() {
-			return 20
-		}
 		return 200
 	}
 	number, err := strconv.Atoi(text)
@@ -56,7 +53,8 @@ func TestTheAPIServerTakesWhatTheSchemaLetsThrough(t *testing.T) {
 				trial := newTrial(t, chart.Loaded(t).Schema)
 				for seed := first; seed < total; seed += workers {
 					switch problem, err := trial.problem(t, trial.generator.Draw(seed)); {
-					case err != nil: // the chart refuses it
+					case err != nil:
+						t.Logf("the chart refuses seed %d: %v", seed, err)
 					case problem != nil:
 						values, _ := json.Marshal(trial.least(t, trial.generator.Draw(seed)))
 						assert.NoError(t, problem, "the API server refuses what the chart makes of seed %d, and of the least part of it:\n%s", seed, values)

@@ -98,6 +98,7 @@ var samples = parse(map[string][]string{
 	"tls.existingSecret":                     {`certificate`},
 	"tls.issuer":                             {`secret`},
 	"collection.replicationFactor":           {`null`, `2`, `3`},
+	"collection.minReplicationFactor":        {`null`}, // it needs shepherd
 	"collection.writeConsistencyFactor":      {`null`, `1`, `2`},
 	"collection.shardNumberPerNode":          {`null`},
 	"podDisruptionBudget.maxUnavailable":     {`0`, `1`},
