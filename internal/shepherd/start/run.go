@@ -235,7 +235,7 @@ func (r *runner) prepareVolume(d protocol.StartDecision, s Situation) error {
 		return restore(storage, *s.Claim.Restored, func(ordinal int) string { return r.options.URI(r.options.Names.Pod(ordinal)) })
 	// A founder continues an interrupted founding. After an interrupted join, the leftover state would make it wait
 	// for a leader.
-	case d.Verdict == protocol.Found && v.LeftoverPeer != 0 && !v.Beginner, d.Verdict == protocol.Join && v.Leftover:
+	case d.Verdict == protocol.Found && v.LeftoverPeer != 0 && !v.Beginner, d.Verdict == protocol.Join && v.leftover():
 		to, err := setAside(storage, r.now(), v.LeftoverPeer)
 		if err != nil {
 			return err

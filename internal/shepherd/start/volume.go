@@ -41,15 +41,15 @@ type Volume struct {
 	Survived int64
 	// Restored is the last restore for which the volume was adapted, as kube.Restored.ID; empty if there is none.
 	Restored string
-	// Leftover is true if there is no state, but something that a join must not find: collections, or the beginning
-	// of another cluster. LeftoverPeer is its peer id, 0 if there is none. Beginner is true if a founder can continue
-	// from it.
-	Leftover     bool
-	LeftoverPeer clusterapi.PeerID
-	Beginner     bool
-	// LeftoverCollections is true if there are collections, but no state.
+	// Without a state, a volume may still have collections, or the beginning of another cluster. LeftoverPeer is its
+	// peer id, 0 if there is none. Beginner is true if a founder can continue from it.
 	LeftoverCollections bool
+	LeftoverPeer        clusterapi.PeerID
+	Beginner            bool
 }
+
+// leftover reports whether there is something that a join must not find.
+func (v Volume) leftover() bool { return v.LeftoverCollections || v.Beginner }
 
 // State describes the peer that the volume belongs to.
 type State struct {
@@ -97,12 +97,10 @@ func ReadVolume(storage string) (Volume, error) {
 		return v, nil
 	}
 	v.LeftoverCollections = len(collections) > 0
-	v.Leftover = v.LeftoverCollections
 	if raft != nil {
 		// The first peer of a cluster, and a server without cluster mode, record themselves as voters before the
 		// first term. Such a peer would elect itself while it joins others.
 		v.Beginner = len(raft.State.ConfState.Voters) > 0
-		v.Leftover = v.Leftover || v.Beginner
 		v.LeftoverPeer = raft.Peer
 	}
 	return v, nil
