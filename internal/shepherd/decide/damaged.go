@@ -13,11 +13,15 @@ import (
 // during a restore a replica is unloaded while it takes a snapshot. A server that is older than another one may have been
 // rolled back onto intact data of that version.
 func recreatingPeers(p topology.ClusterState, h History) map[clusterapi.PeerID]bool {
+	var newest serverversion.Minor
+	for _, m := range p.Members {
+		if version := serverversion.Parse(m.Version); version.Compare(newest) > 0 {
+			newest = version
+		}
+	}
 	peers := map[clusterapi.PeerID]bool{}
 	for _, m := range p.Members {
-		older := slices.ContainsFunc(p.Members, func(other topology.Member) bool {
-			return serverversion.Parse(m.Version).Compare(serverversion.Parse(other.Version)) < 0
-		})
+		older := serverversion.Parse(m.Version).Compare(newest) < 0
 		peers[m.ID] = m.Reported && !m.RecoveryMode && !older && !h.Restoring
 	}
 	return peers
