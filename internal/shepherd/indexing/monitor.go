@@ -52,6 +52,7 @@ func (m *Monitor) Reconcile(ctx context.Context) ([]error, error) {
 		return m.problems, nil
 	}
 	verdicts, differed := map[string]verdict{}, map[string]bool{}
+	unindexed, red := map[string]int{}, map[string]int{}
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(collections)) {
 		c := collections[name]
@@ -62,15 +63,17 @@ func (m *Monitor) Reconcile(ctx context.Context) ([]error, error) {
 			}
 		}
 		if len(c.redOn) > 0 {
+			red[name] = len(c.redOn)
 			problems = append(problems, redProblem(name, c.redOn))
 		}
 		verdicts[name] = m.check(ctx, c)
 		if verdicts[name].slow {
+			unindexed[name] = verdicts[name].unindexed()
 			problems = append(problems, verdicts[name].problem(name))
 		}
 	}
-	m.export(verdicts)
-	m.exportRed(collections)
+	m.export(m.unindexed, unindexed)
+	m.export(m.red, red)
 	m.verdicts, m.differed, m.problems = verdicts, differed, problems
 	return problems, nil
 }
@@ -140,31 +143,15 @@ func (m *Monitor) check(ctx context.Context, c observed) verdict {
 	return judge(m.verdicts[name], now)
 }
 
-// export does not reset the gauge, because a scrape in between would start an alert's waiting time again.
-func (m *Monitor) export(verdicts map[string]verdict) {
+// export sets a gauge to the counts by collection. It does not reset the gauge, because a scrape in between would start
+// an alert's waiting time again.
+func (m *Monitor) export(gauge *prometheus.GaugeVec, counts map[string]int) {
 	for name := range m.verdicts {
-		if !verdicts[name].slow {
-			m.unindexed.DeleteLabelValues(name)
+		if _, counted := counts[name]; !counted {
+			gauge.DeleteLabelValues(name)
 		}
 	}
-	for name, v := range verdicts {
-		if v.slow {
-			m.unindexed.WithLabelValues(name).Set(float64(v.unindexed()))
-		}
-	}
-}
-
-// exportRed does not reset its gauge either.
-func (m *Monitor) exportRed(collections map[string]observed) {
-	for name := range m.verdicts {
-		c, exists := collections[name]
-		if !exists || len(c.redOn) == 0 {
-			m.red.DeleteLabelValues(name)
-		}
-	}
-	for name, c := range collections {
-		if len(c.redOn) > 0 {
-			m.red.WithLabelValues(name).Set(float64(len(c.redOn)))
-		}
+	for name, count := range counts {
+		gauge.WithLabelValues(name).Set(float64(count))
 	}
 }
