@@ -11,7 +11,7 @@ import (
 
 func TestReadmeIsShort(t *testing.T) {
 	t.Parallel()
-	assert.LessOrEqual(t, len(read(t, "README.md")), 8000, "the rest belongs in docs/")
+	assert.LessOrEqual(t, len(read(t, "README.md")), 7000, "the rest belongs in docs/")
 }
 
 func TestTheFirstScreenHasRealCommands(t *testing.T) {
