@@ -66,6 +66,9 @@ func TestShepherdBadDays(t *testing.T) {
 	x.requireNothingLost(t, 3)
 }
 
+// observationErrors counts the looks of tend that failed.
+const observationErrors = "shepherd_observation_errors_total"
+
 // awaitTendSays waits until tend's log has a line with a word in it.
 func (d *deployment) awaitTendSays(t *testing.T, word string) {
 	t.Helper()

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
@@ -47,7 +46,7 @@ func TestSelfHealing(t *testing.T) {
 		x := d.beginLedgerOf(t, 3, 2)
 		step(t, "pod 0 alone gets too little, and is killed", func() {
 			d.Upgrade(t, release.Chart, values("{updateStrategy: {type: OnDelete}, resources: {requests: {memory: 16Mi}, limits: {memory: 16Mi}}}"))
-			require.NoError(t, c.CoreV1().Pods(d.namespace).Delete(t.Context(), d.Fullname()+"-0", metav1.DeleteOptions{}))
+			d.deletePod(t, d.Fullname()+"-0")
 			d.awaitStatusText(t, "container qdrant ran out of memory")
 		})
 		// A write needs two of the three replicas, so the ledger fails if a healthy pod stops first.

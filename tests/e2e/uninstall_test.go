@@ -84,9 +84,6 @@ func (d *deployment) generatedKeys(t *testing.T) map[string]string {
 	return keys
 }
 
-// observationErrors counts the looks of tend that failed.
-const observationErrors = "shepherd_observation_errors_total"
-
 // TestUninstall: Given a release with data; When it is uninstalled, and installed again under its name; Then its volumes have stayed,
 // and the new release is the old cluster with all of its data.
 func TestUninstall(t *testing.T) {

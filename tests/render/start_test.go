@@ -126,8 +126,7 @@ if [ -s "$file" ]; then cat "$file" >&2; exit 124; fi
 // state writes raft_state.json as a peer leaves it.
 func (p *peer) state(t *testing.T, text string) *peer {
 	t.Helper()
-	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "storage", "raft_state.json"), []byte(text), 0o644))
-	return p
+	return p.file(t, "raft_state.json", text)
 }
 
 // answers makes other pods answer on the peers' port.

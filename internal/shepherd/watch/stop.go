@@ -88,7 +88,7 @@ type StopCase struct {
 	Permitted bool
 	// WereOnly are the shards whose only replica was on this peer at any time during this stop.
 	WereOnly map[plan.ShardName]bool
-	// CrashLoops are the pods that have crashed on an old revision during this stop, and whose servers do not answer yet.
+	// CrashLoops are the pods that have crashed on an old revision during this stop, and whose successors are not ready yet.
 	CrashLoops []string
 	// ListsOnly is true if the peers were not asked for their shards. Nothing is released on such a picture.
 	ListsOnly bool
