@@ -103,7 +103,8 @@ func (w *wireState) state() State {
 			// A server without cluster mode does not report its id, but it has only its own replicas.
 			r.Local = r.Peer == s.PeerID || s.PeerID == 0
 			if !r.Local {
-				r.Points, r.Bytes, r.Dummy = 0, 0, false
+				r.Points, r.Bytes = 0, 0
+				r.Dummy, r.Optimizing = false, false
 			}
 			r.Dummy = r.Dummy || r.Local && s.RecoveryMode
 		}

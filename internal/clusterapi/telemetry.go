@@ -73,6 +73,7 @@ func (w *wireShards) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 			w.replicas = append(w.replicas, Replica{
 				Shard: shard.ID, ShardKey: string(shard.Key), Peer: said.peer, State: said.state, Points: shard.Local.Points,
 				Bytes: shard.Local.VectorsBytes + shard.Local.PayloadsBytes, Dummy: bool(shard.Local.Variant),
+				Optimizing: shard.Local.Status == "yellow",
 			})
 		}
 		return nil
@@ -85,6 +86,7 @@ type wireShard struct {
 	Key   wireKey `json:"key"`
 	Local struct {
 		Variant       wireVariant `json:"variant_name"`
+		Status        string      `json:"status"`
 		Points        int         `json:"num_points"`
 		VectorsBytes  int64       `json:"vectors_size_bytes"`
 		PayloadsBytes int64       `json:"payloads_size_bytes"`

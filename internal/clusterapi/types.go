@@ -172,6 +172,8 @@ type Replica struct {
 	// Dummy is true if the peer could not load its replica: it has no data and refuses requests, whatever State says.
 	// Only State returns it, for the replicas of the answering peer.
 	Dummy bool
+	// Optimizing is true while the status of the replica is yellow. It is returned like Dummy.
+	Optimizing bool
 }
 
 // Transfer is a shard transfer in progress from one peer to another.

@@ -33,6 +33,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	if m.Why == plan.WhyRestart && !s.isTemporary(m.Shard, m.From, m.To) {
 		s.Temporaries = append(s.Temporaries, plan.Temporary{Shard: m.Shard, From: m.From, To: m.To})
 	}
+	s.SearchReplicas = s.SearchReplicas.After(m)
 	s.Transfers = append(s.Transfers, t)
 	return s
 }
@@ -41,7 +42,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 func (s State) observe(p topology.ClusterState, repair bool) State {
 	// Only a quorum can tell that something is gone.
 	quorum, _ := p.Quorum()
-	next := State{Temporaries: s.Temporaries}
+	next := State{Temporaries: s.Temporaries, SearchReplicas: s.remainingSearchReplicas(p)}
 	for _, t := range s.withRecoveries(p).Transfers {
 		shard, _ := p.Shard(t.Shard.Collection, t.Shard.Shard)
 		_, received := shard.On(t.To)

@@ -25,6 +25,8 @@ type State struct {
 	// A tend that does not know Temporaries finds them among the pending replacements, and drops one of the two replicas
 	// if it balances their shard.
 	Temporaries []plan.Temporary `json:"temporaries,omitempty"`
+	// A tend that does not know SearchReplicas takes them for replicas that a user has added.
+	SearchReplicas plan.SearchReplicas `json:"searchReplicas,omitempty"`
 }
 
 // Transfer is a replica that tend has requested or has seen being recovered.
@@ -75,7 +77,7 @@ func (s State) Resumed() State {
 }
 
 func (s State) String() string {
-	if len(s.Transfers)+len(s.Differences)+len(s.Temporaries) == 0 {
+	if len(s.Transfers)+len(s.Differences)+len(s.Temporaries)+len(s.SearchReplicas) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(s) // it has only texts, numbers and times
@@ -124,7 +126,7 @@ func (s State) Failed(m plan.Move) bool {
 }
 
 func (s State) clone() State {
-	return State{slices.Clone(s.Transfers), slices.Clone(s.Differences), slices.Clone(s.Temporaries)}
+	return State{slices.Clone(s.Transfers), slices.Clone(s.Differences), slices.Clone(s.Temporaries), slices.Clone(s.SearchReplicas)}
 }
 
 // index returns the position of the transfer to a replica, or -1.

@@ -29,6 +29,7 @@ type Settings struct {
 	DropSurplus bool
 	// MinReplicationFactor is the fewest replicas of each shard, whatever its collection asks for.
 	MinReplicationFactor int
+	Search               SearchSettings
 	// TemporaryBytes bounds the shards that get temporary replicas in one rollout; 0 means none.
 	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.

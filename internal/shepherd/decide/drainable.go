@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -76,7 +77,7 @@ func drainedAbove(p topology.ClusterState, pods int) bool {
 // drainedInTime returns the smallest number of pods, from least to pods, above which the drain of all others takes half
 // of their grace periods at most.
 func drainedInTime(f Snapshot, p topology.ClusterState, h History, pods, least int) int {
-	times := drainTimes(p, cmp.Or(h.Speed, AssumedSpeed))
+	times := drainTimes(p, f.Comparisons.SearchReplicas, cmp.Or(h.Speed, AssumedSpeed))
 	total, grace := time.Duration(0), time.Duration(math.MaxInt64)
 	for ; pods > least; pods-- {
 		for _, m := range p.Members {
@@ -93,12 +94,21 @@ func drainedInTime(f Snapshot, p topology.ClusterState, h History, pods, least i
 }
 
 // drainTimes returns how long it takes to move the replicas off each peer, one after another.
-func drainTimes(p topology.ClusterState, speed float64) map[clusterapi.PeerID]time.Duration {
+func drainTimes(p topology.ClusterState, searchReplicas plan.SearchReplicas, speed float64) map[clusterapi.PeerID]time.Duration {
+	onlyDropped := map[plan.SearchReplica]bool{}
+	for _, r := range searchReplicas {
+		onlyDropped[r] = true
+	}
 	times := map[clusterapi.PeerID]time.Duration{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
+			name := plan.ShardName{Collection: c.Name, Shard: s.ID}
 			for _, r := range s.Replicas {
-				times[r.Peer] += TransferTime(max(0, r.Bytes), speed)
+				bytes := max(0, r.Bytes)
+				if onlyDropped[plan.SearchReplica{Shard: name, Peer: r.Peer}] {
+					bytes = 0
+				}
+				times[r.Peer] += TransferTime(bytes, speed)
 			}
 		}
 	}

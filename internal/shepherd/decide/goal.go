@@ -24,6 +24,8 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 		w.Strategy = s.Strategy
 	}
 	staying, notes := stayingPods(f, p)
+	w.Search = searchGoal(f, h, s.Search, staying)
+	w.Indexing = h.Indexing
 	replacement := nextStep(f, p, s)
 	notes = append(notes, enterMembers(w, f, p, s, staying, replacement)...)
 	notes = append(notes, replacement.notes...)

@@ -17,6 +17,8 @@ type History struct {
 	Arrived map[clusterapi.PeerID]int64
 	// Relieve are the peers that have been over their quotas for long, Filled those that were a short while ago.
 	Relieve, Filled map[clusterapi.PeerID]bool
+	// Indexing are the shards whose index builds are waited for.
+	Indexing map[plan.ShardName]bool
 	// Copying is true while a backup, a restore or a volume snapshot runs.
 	Copying bool
 	// Restoring is true while a restore runs.
@@ -29,16 +31,19 @@ type History struct {
 	stranded Stranded
 	space    spaceHistory
 	quotas   quotaHistory
+	builds   indexBuilds
 }
 
 // Observe adds an observation to the history. It returns the snapshot with the values that outlast one observation.
 func (h *History) Observe(f Snapshot, p topology.ClusterState, now time.Time) Snapshot {
 	if h.space == nil {
 		h.space, h.quotas = spaceHistory{}, quotaHistory{}
+		h.builds = indexBuilds{}
 	}
 	h.stranded = f.Stranded.after(h.stranded, now)
 	f.Stranded, f.DesiredReplicas = h.stranded, h.desired.last(f.DesiredReplicas, now)
 	h.Arrived = h.space.arrived(f, p)
+	h.Indexing = h.builds.observe(p)
 	h.quotas.observe(p)
 	h.Relieve, h.Filled = h.quotas.forLong(p.At)
 	return f

@@ -53,29 +53,35 @@ func (d *draft) settled() bool {
 }
 
 // fixed reports whether balancing leaves the shard as it is.
-func (d *draft) fixed(s *shard) bool { return s.keyed || d.goal.Untouched[s.name.Collection] }
+func (d *draft) fixed(s *shard) bool {
+	return s.keyed || d.goal.Untouched[s.name.Collection] || d.multiplied[s.name.Collection]
+}
 
-// dropSurplus drops replicas beyond the replication factor, if the goal asks for it or shepherd made them: first on
-// peers that are not targets, then where copies share a zone, then on the fullest peer.
+// dropSurplus drops replicas beyond the replication factor, if the goal asks for it or shepherd made them.
 func (d *draft) dropSurplus(s *shard) {
 	for len(s.Replicas) > s.factor && d.lasting(s) > 1 {
-		holders := peersOf(s)
-		candidates := holders
+		candidates := peersOf(s)
 		if !d.goal.DropSurplus {
 			candidates = slices.Concat(d.surplus(s)...)
 		}
 		if len(candidates) == 0 {
 			return
 		}
-		surplus := slices.MaxFunc(candidates, func(a, b clusterapi.PeerID) int {
-			return cmp.Or(
-				compareBool(!slices.Contains(d.targets, a), !slices.Contains(d.targets, b)),
-				cmp.Compare(crowding(d.goal.Zones, without(holders, b)), crowding(d.goal.Zones, without(holders, a))),
-				d.loads.compare(d.goal.Strategy, s.name.Collection, a, b),
-				cmp.Compare(a, b))
-		})
-		d.do(s, Move{Kind: DropReplica, From: surplus, Why: WhyBalance})
+		d.do(s, Move{Kind: DropReplica, From: d.leastNeeded(s, candidates), Why: WhyBalance})
 	}
+}
+
+// leastNeeded returns the candidate whose replica is dropped first: one that is no target, then one that shares a zone
+// with another replica, then the fullest.
+func (d *draft) leastNeeded(s *shard, candidates []clusterapi.PeerID) clusterapi.PeerID {
+	holders := peersOf(s)
+	return slices.MaxFunc(candidates, func(a, b clusterapi.PeerID) int {
+		return cmp.Or(
+			compareBool(!slices.Contains(d.targets, a), !slices.Contains(d.targets, b)),
+			cmp.Compare(crowding(d.goal.Zones, without(holders, b)), crowding(d.goal.Zones, without(holders, a))),
+			d.loads.compare(d.goal.Strategy, s.name.Collection, a, b),
+			cmp.Compare(a, b))
+	})
 }
 
 // arrange plans the moves that bring an item's replicas to their peers in the layout. It knows all old and all new

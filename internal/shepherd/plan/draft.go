@@ -26,6 +26,8 @@ type draft struct {
 	loads     loads
 	// made is the goal's PendingReplacements with the copies of this plan.
 	made PendingReplacements
+	// multiplied are the collections that have search replicas.
+	multiplied map[string]bool
 	// siblings are the shards of each shard key.
 	siblings map[shardKey][]*shard
 	// arriving are the bytes on their way to each peer.
@@ -51,6 +53,8 @@ type shard struct {
 	uncompared bool
 	// doubted are the peers of such replicas.
 	doubted []clusterapi.PeerID
+	// forSearch are the peers of its search replicas.
+	forSearch []clusterapi.PeerID
 }
 
 // shardKey is a shard key of a collection.
@@ -87,6 +91,7 @@ func newDraft(p topology.ClusterState, w Goal) *draft {
 			}
 		}
 	}
+	d.findSearchReplicas()
 	return d
 }
 

@@ -103,7 +103,7 @@ func (l *layout) movable(i *item, p pair) bool {
 	if !slices.Contains(i.holders, p.from) || slices.Contains(i.holders, p.to) {
 		return false
 	}
-	mayChange := i.shard.frozen == "" && !l.goal.Differing[i.shard.name]
+	mayChange := i.shard.frozen == "" && !l.goal.Differing[i.shard.name] && !l.goal.Indexing[i.shard.name]
 	return mayChange && l.relief(i, p) >= 0 && l.hasRoom(i, p.to)
 }
 

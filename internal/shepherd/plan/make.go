@@ -44,6 +44,7 @@ func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 		}
 	}
 	d.addTemporaries()
+	d.reconcileSearchReplicas()
 	if len(d.moves) == 0 {
 		d.balance(balancing)
 	}
@@ -69,8 +70,10 @@ func Ahead(p topology.ClusterState, w Goal) (Plan, topology.ClusterState) {
 		for _, m := range next.Moves {
 			apply(&p, m)
 			w.PendingReplacements.Add(m)
+			w.Search.Replicas = w.Search.Replicas.After(m)
 		}
 		w.Received, w.Restarting = nil, nil
+		w.Search.Uncompared = nil
 		whole.Moves = append(whole.Moves, next.Moves...)
 	}
 	return whole, p

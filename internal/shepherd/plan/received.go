@@ -60,7 +60,7 @@ func (d *draft) finishTransfer(s *shard, r Received, mayRepair bool) (repairs bo
 		s.doubted = append(s.doubted, r.To)
 	}
 	both := d.serves(s, r.From) && d.serves(s, r.To)
-	atOnce := d.isExtra(r) || d.holdsUpDrain(s)
+	atOnce := d.isExtra(r) || slices.Contains(s.forSearch, r.To) || d.holdsUpDrain(s)
 	repairs = r.Stage == Stale && both && (mayRepair || atOnce)
 	switch {
 	case repairs:

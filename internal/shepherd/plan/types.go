@@ -57,6 +57,11 @@ type Goal struct {
 	// Restarting are peers whose stops wait for temporary replicas. Temporaries are those that exist.
 	Restarting  map[clusterapi.PeerID]bool
 	Temporaries []Temporary
+	// Search says which shards get replicas beyond their replication factor.
+	Search SearchGoal
+	// Indexing are shards that are copied neither for balance nor for searches now, because the receiver would repeat
+	// their index build.
+	Indexing map[ShardName]bool
 	// Room is the space on the data volumes of peers. Full are peers whose server accepts no more data, by its own
 	// word.
 	Room map[clusterapi.PeerID]Room
@@ -122,6 +127,7 @@ const (
 	WhyForget  = "forget"
 	WhyBalance = "balance"
 	WhyRestart = "restart"
+	WhySearch  = "search"
 )
 
 // Kinds returns all kinds of moves.
@@ -131,11 +137,11 @@ func Kinds() []Kind { return []Kind{ReplicateShard, MoveShard, DropReplica, Remo
 func (k Kind) Whys() []string {
 	switch k {
 	case ReplicateShard:
-		return []string{WhyRepair, WhyDrain, WhyRestart}
+		return []string{WhyRepair, WhyDrain, WhyRestart, WhySearch}
 	case MoveShard:
 		return []string{WhyDrain, WhyBalance}
 	case DropReplica:
-		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance, WhyRestart}
+		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance, WhyRestart, WhySearch}
 	case RemovePeer:
 		return []string{WhyForget}
 	case Abandon:

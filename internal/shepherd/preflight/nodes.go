@@ -53,8 +53,8 @@ func (a amount) String() string { return fmt.Sprintf("%s CPU and %s", a.cpuText(
 
 // host is a node that may run a peer.
 type host struct {
-	labels map[string]string
-	free   amount
+	labels     map[string]string
+	size, free amount
 }
 
 func (h host) room(peer amount) int {
@@ -72,7 +72,7 @@ func hosts(s Settings, c Cluster) []host {
 		}
 		size := amountOf(node.Status.Allocatable)
 		free := amount{size.cpu - used[node.Name].cpu, size.memory - used[node.Name].memory}
-		all = append(all, host{node.Labels, free})
+		all = append(all, host{node.Labels, size, free})
 	}
 	return all
 }
@@ -149,12 +149,32 @@ func checkNodes(s Settings, c Cluster) *Finding {
 	if smaller.cpu != peer.cpu {
 		found.set("resources.requests.cpu", smaller.cpuText())
 	}
+	if target, changed := fittedCPUTarget(s, all, smaller); changed {
+		found.set("autoscaling.targetCPUUtilizationPercentage", target)
+	}
 	if smaller.memory != peer.memory {
 		found.set("resources.requests.memory", smaller.memoryText()).set("resources.limits.memory", smaller.memoryText())
 		found.Lowers = fmt.Sprintf("the memory of each peer from %s to %s; a peer whose data needs more is OOM-killed",
 			peer.memoryText(), smaller.memoryText())
 	}
 	return found
+}
+
+// fittedCPUTarget returns the target of the HorizontalPodAutoscaler for a smaller peer. It stands for as many cores as
+// before, so that an index build stays below it, but for at most 70 % of the smallest node, so that searches reach it.
+func fittedCPUTarget(s Settings, all []host, smaller amount) (percent int64, changed bool) {
+	target := s.Autoscaling.TargetCPUUtilizationPercentage
+	if !s.Autoscaling.Enabled || target == 0 || smaller.cpu == 0 {
+		return 0, false
+	}
+	millicores := amountOf(s.Resources.Requests).cpu * target / 100
+	for _, h := range all {
+		if h.room(smaller) > 0 {
+			millicores = min(millicores, h.size.cpu*70/100)
+		}
+	}
+	percent = max(1, 100*millicores/smaller.cpu)
+	return percent, percent != target
 }
 
 // shrink halves the requests until they fit. It keeps as much memory as it can, which decides how much data a peer holds.

@@ -13,7 +13,7 @@ import (
 // defaults are those of the chart for the keys of Settings. A test compares them with values.yaml.
 const defaults = `
 replicas: 3
-autoscaling: {minReplicas: 3, maxReplicas: 10}
+autoscaling: {minReplicas: 3, maxReplicas: 10, targetCPUUtilizationPercentage: 70}
 resources: {requests: {cpu: 500m, memory: 1Gi}}
 podAntiAffinity: soft
 zoneSpread: {mode: soft, topologyKey: topology.kubernetes.io/zone}
@@ -47,8 +47,9 @@ type Settings struct {
 
 	Replicas    int
 	Autoscaling struct {
-		Enabled                  bool
-		MinReplicas, MaxReplicas int
+		Enabled                        bool
+		MinReplicas, MaxReplicas       int
+		TargetCPUUtilizationPercentage int64
 	}
 	Resources                     struct{ Requests corev1.ResourceList }
 	PodAntiAffinity               string

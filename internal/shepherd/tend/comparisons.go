@@ -49,7 +49,7 @@ func (l *loop) storeComparisons(ctx context.Context, s consistency.State) error 
 // storeTransfer stores the transfer of a move before it begins, and returns the comparisons that hold if it does begin.
 // Without the ConfigMap, nothing begins that ends with the loss of an Active replica.
 func (l *loop) storeTransfer(ctx context.Context, p topology.ClusterState, m plan.Move) (*consistency.State, error) {
-	destructive := m.Kind == plan.MoveShard || m.Why == plan.WhyRestart || m.Kind == plan.ReplicateShard && m.Overwrites || m.Kind == plan.DropReplica && p.Live(m.From)
+	destructive := endsWithDrop(p, m)
 	switch {
 	case l.comparisons == nil && destructive:
 		return nil, errors.New("it is unknown which replicas have yet to be compared: " + l.snapshot.NoState)
@@ -61,4 +61,16 @@ func (l *loop) storeTransfer(ctx context.Context, p topology.ClusterState, m pla
 		return nil, err
 	}
 	return &next, nil
+}
+
+// endsWithDrop reports whether an Active replica is dropped or overwritten by the move, or in its course.
+func endsWithDrop(p topology.ClusterState, m plan.Move) bool {
+	switch {
+	case m.Kind == plan.MoveShard, m.Why == plan.WhyRestart, m.Why == plan.WhySearch:
+		return true
+	case m.Kind == plan.ReplicateShard:
+		return m.Overwrites
+	default:
+		return m.Kind == plan.DropReplica && p.Live(m.From)
+	}
 }

@@ -22,11 +22,18 @@ func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.
 	ready := slices.DeleteFunc(act.Possible(p, moves), func(m plan.Move) bool { return l.executor.retries.waits(subjectOf(m), p.At) })
 	// The server tries again and again to recover the receiver of a failed move. That must not keep it from being dropped.
 	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.snapshot.Comparisons.Failed)
+	busy = slices.DeleteFunc(busy, func(transfer plan.Move) bool { return abortedBy(ready, transfer) })
 	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.options.Settings.Limit, p.Size())) {
 		if !l.start(ctx, p, m) {
 			return
 		}
 	}
+}
+
+// abortedBy reports whether one of the moves drops the search replica that a transfer fills.
+func abortedBy(moves []plan.Move, transfer plan.Move) bool {
+	drop := plan.Move{Kind: plan.DropReplica, Shard: transfer.Shard, From: transfer.To, Why: plan.WhySearch}
+	return slices.Contains(moves, drop)
 }
 
 // start begins one move and reports whether others may start too.

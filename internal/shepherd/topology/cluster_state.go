@@ -89,6 +89,8 @@ type Collection struct {
 	Name string
 	// ReplicationFactor is the largest that any peer reports, and at least MinReplicas.
 	ReplicationFactor int
+	// WriteConsistencyFactor is the largest that any peer reports.
+	WriteConsistencyFactor int
 	// MinReplicas also holds for shards with a key: see WithMinReplicas.
 	MinReplicas int
 	// DiskLimit is the percentage of disk usage from which on strict mode refuses writes, as servers before 1.19 report
@@ -125,4 +127,6 @@ type Replica struct {
 	// does not answer.
 	Points int
 	Bytes  int64
+	// Optimizing is true if the peer reports an optimizer at work in it.
+	Optimizing bool
 }

@@ -174,7 +174,7 @@ func TestLookups(t *testing.T) {
 	assert.False(t, p.Live(3))
 	assert.True(t, p.Live(9))
 	assert.Equal(t, []ShardReplica{
-		{"a", 0, Replica{2, clusterapi.Active, 20, 200}}, {"a", 1, Replica{2, clusterapi.Active, 20, 200}}, {"b", 0, Replica{2, clusterapi.Active, 20, 200}},
+		{"a", 0, Replica{2, clusterapi.Active, 20, 200, false}}, {"a", 1, Replica{2, clusterapi.Active, 20, 200, false}}, {"b", 0, Replica{2, clusterapi.Active, 20, 200, false}},
 	}, p.Replicas(2))
 	assert.Empty(t, p.Replicas(9))
 	assert.Equal(t, "peer 2 (qdrant-1)", p.Name(2))

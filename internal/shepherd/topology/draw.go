@@ -114,6 +114,7 @@ func (c *Collection) settle(id clusterapi.PeerID, own []ownReplica) {
 				continue
 			}
 			r.Points, r.Bytes = said.points, said.bytes
+			r.Optimizing = said.optimizing
 			if said.dummy && health(r.State) < health(Dummy) {
 				r.State = Dummy
 			}

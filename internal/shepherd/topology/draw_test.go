@@ -33,11 +33,11 @@ func TestDraw(t *testing.T) {
 	assert.Equal(t, time.Unix(1000, 0), first.Started)
 	assert.Equal(t, []Collection{
 		{Name: "a", ReplicationFactor: 1, Shards: []Shard{
-			{ID: 0, Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}}},
+			{ID: 0, Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}}},
 		}},
 		{Name: "b", ReplicationFactor: 2, Shards: []Shard{
-			{ID: 0, Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}}},
-			{ID: 1, Agreed: true, Replicas: []Replica{{2, clusterapi.Active, 20, 200}}},
+			{ID: 0, Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}}},
+			{ID: 1, Agreed: true, Replicas: []Replica{{2, clusterapi.Active, 20, 200, false}}},
 		}},
 	}, p.Collections)
 }
@@ -174,7 +174,7 @@ func TestDrawShards(t *testing.T) {
 	}{
 		{
 			name: "its peer does not answer", change: func(v []View) { away(v, 1) },
-			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, -1, -1}}}},
+			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, -1, -1, false}}}},
 		},
 		{
 			name: "all say Dead", change: func(v []View) {
@@ -182,7 +182,7 @@ func TestDrawShards(t *testing.T) {
 					v[i].State.Collections[0].Replicas[1].State = clusterapi.Dead
 				}
 			},
-			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Dead, 20, 200}}}},
+			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Dead, 20, 200, false}}}},
 		},
 		{
 			name: "its last replica went with a peer", change: func(v []View) {
@@ -197,24 +197,24 @@ func TestDrawShards(t *testing.T) {
 				v[0].State.Collections[0].Replicas[1].State = clusterapi.Dead
 				v[2].State.Collections[0].Replicas[1].State = clusterapi.Partial
 			},
-			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Dead, 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Dead, 20, 200, false}}}},
 			doubts: []string{"answering peers disagree on the replicas or transfers of shard a/0"},
 		},
 		{
 			name: "a state of a later release is worse than any", change: func(v []View) { v[0].State.Collections[0].Replicas[1].State = "Odd" },
-			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, "Odd", 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, "Odd", 20, 200, false}}}},
 			doubts: []string{"answering peers disagree on the replicas or transfers of shard a/0"},
 		},
 		{
 			name: "one does not know of a replica", change: func(v []View) {
 				v[2].State.Collections[0].Replicas = v[2].State.Collections[0].Replicas[:1]
 			},
-			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, Unknown, 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, Unknown, 20, 200, false}}}},
 			doubts: []string{"answering peers disagree on the replicas or transfers of shard a/0"},
 		},
 		{
 			name: "one does not know of the collection", change: func(v []View) { v[2].State.Collections = nil },
-			want:   []Shard{{Replicas: []Replica{{1, Unknown, 10, 100}, {2, Unknown, 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, Unknown, 10, 100, false}, {2, Unknown, 20, 200, false}}}},
 			doubts: []string{"collection a is unknown to peer 3 (qdrant-2)"},
 		},
 		{
@@ -227,7 +227,7 @@ func TestDrawShards(t *testing.T) {
 					v[i].State.Collections[0].Transfers = []clusterapi.Transfer{said}
 				}
 			},
-			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}},
+			want: []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}},
 				Transfers: []clusterapi.Transfer{{Shard: 0, From: 1, To: 3, Method: "snapshot", Comment: "half"}}}},
 		},
 		{
@@ -235,7 +235,7 @@ func TestDrawShards(t *testing.T) {
 				v[1].State.Collections[0].Transfers = []clusterapi.Transfer{transfer}
 				v[2].State.Collections[0].Transfers = []clusterapi.Transfer{transfer}
 			},
-			want: []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}},
+			want: []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}},
 				Transfers: []clusterapi.Transfer{transfer}}},
 			doubts: []string{"answering peers disagree on the replicas or transfers of shard a/0"},
 		},
@@ -243,17 +243,17 @@ func TestDrawShards(t *testing.T) {
 			name: "collections of one name differ", change: func(v []View) {
 				v[0].State.Collections[0].UUID, v[1].State.Collections[0].UUID = "one", "another"
 			},
-			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}}}},
 			doubts: []string{"answering peers have different collections of the name a: one was deleted and created again"},
 		},
 		{
 			name: "replication factors differ", change: func(v []View) { v[0].State.Collections[0].ReplicationFactor = 3 },
-			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}}}},
+			want:   []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}}}},
 			doubts: []string{"answering peers name different replication factors of collection a"},
 		},
 		{
 			name: "the word of a peer that is not in the cluster does not count", change: func(v []View) { alone(v, 2, 9) },
-			want:   []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}}}},
+			want:   []Shard{{Agreed: true, Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}}}},
 			doubts: []string{"peer 9 (qdrant-2) answers, but most of the answering peers do not list it"},
 		},
 		{
@@ -261,7 +261,7 @@ func TestDrawShards(t *testing.T) {
 				away(v, 2)
 				v[0].Cluster.Peers, v[1].Cluster.Peers = v[0].Cluster.Peers[:1], v[1].Cluster.Peers[1:2]
 			},
-			want: []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100}, {2, clusterapi.Active, 20, 200}}}},
+			want: []Shard{{Replicas: []Replica{{1, clusterapi.Active, 10, 100, false}, {2, clusterapi.Active, 20, 200, false}}}},
 			doubts: []string{
 				"peer 1 (qdrant-0) answers, but most of the answering peers do not list it",
 				"peer 2 (qdrant-1) answers, but most of the answering peers do not list it",

@@ -91,10 +91,11 @@ type report struct {
 }
 
 type ownReplica struct {
-	shard  clusterapi.ShardID
-	points int
-	bytes  int64
-	dummy  bool
+	shard      clusterapi.ShardID
+	points     int
+	bytes      int64
+	dummy      bool
+	optimizing bool
 }
 
 func newMerger(views []View) *merger {
@@ -144,7 +145,7 @@ func ownReport(s clusterapi.State, id clusterapi.PeerID) report {
 	for _, c := range s.Collections {
 		for _, replica := range c.Replicas {
 			if replica.Local && replica.Peer == id {
-				r.own[c.Name] = append(r.own[c.Name], ownReplica{replica.Shard, replica.Points, replica.Bytes, replica.Dummy})
+				r.own[c.Name] = append(r.own[c.Name], ownReplica{replica.Shard, replica.Points, replica.Bytes, replica.Dummy, replica.Optimizing})
 			}
 		}
 	}
@@ -173,6 +174,7 @@ func (c *mergedCollection) add(by clusterapi.PeerID, said *clusterapi.Collection
 	c.uuid = cmp.Or(c.uuid, said.UUID)
 	c.uuids = c.uuids || said.UUID != "" && said.UUID != c.uuid // older servers do not report it
 	c.ReplicationFactor = max(c.ReplicationFactor, said.ReplicationFactor)
+	c.WriteConsistencyFactor = max(c.WriteConsistencyFactor, said.WriteConsistencyFactor)
 	c.DiskLimit = max(c.DiskLimit, said.DiskLimit)
 	c.Resharding = c.Resharding || said.Resharding
 	for _, id := range said.Shards {
