@@ -15,6 +15,7 @@ tls: {mode: strict, issuer: shepherd}
 proxy:
   enabled: true
   only: true
+  spreadSearches: true
   tls: {shareServerCertificate: true}
 
 loadBalancer:

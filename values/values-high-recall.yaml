@@ -11,6 +11,6 @@ hnsw:
   efConstruct: 1024
 optimizers:
   # The threshold holds for each segment. 20,000 vectors x 768 dimensions x 4 bytes are 60,000 KiB, or 20,000 in each of
-  # the 3 shards of values-prod.yaml with 1 segment. A tenth of that also fits the shards of the other profiles.
-  indexingThresholdKb: 2000
+  # the 3 shards of values-prod.yaml with 1 segment. Less than half of that puts most of them into a graph.
+  indexingThresholdKb: 9000
   defaultSegmentNumber: 1

@@ -10,6 +10,9 @@ resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {cpu: "1", memory: 1Gi}
 
+autoscaling:
+  targetCPUUtilizationPercentage: 70
+
 # kind's volumes are directories on one disk that all nodes share with the host. How full that disk is depends on more
 # than the data.
 quotas:

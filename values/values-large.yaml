@@ -20,7 +20,7 @@ collection:
 hnsw: {m: 16, efConstruct: 100}
 # Large shards get large segments, because a search walks the graph of each. With steady writes after the load, raise
 # the collection's indexing_threshold: see docs/operations/indexing.md.
-optimizers: {maxSegmentSizeKb: 2048000}
+optimizers: {maxSegmentSizeKb: 2048000, indexingThresholdKb: 2000}
 
 persistence:
   data: {size: 300Gi}

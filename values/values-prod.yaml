@@ -29,8 +29,7 @@ collection:
   # Each shard is on two of the three peers, so any one peer can be lost.
   replicationFactor: 2
   # The fewest shards that spread evenly over three peers. Each further shard is another graph for every search to walk.
-  # The number cannot change later. These six replicas fill six pods: give a collection that must spread over more a
-  # shard_number of its own.
+  # The number cannot change later. Give a collection whose data needs more than six pods a shard_number of its own.
   shardNumber: 3
   # Memory-map the vectors of new collections. Qdrant 1.15 deprecated the threshold that did this by segment size.
   vectorsMemory: cold
@@ -45,9 +44,9 @@ hnsw:
   maxIndexingThreads: 8
 optimizers:
   # The threshold holds for each segment of each shard, and is the most that a shard leaves without a graph.
-  # 20,000 vectors x 768 dimensions x 4 bytes are 60,000 KiB, or 20,000 in each of 3 shards with 1 segment. A tenth of that
-  # also fits the 24 shards of values-large.yaml, which get 2,500 each.
-  indexingThresholdKb: 2000
+  # 20,000 vectors x 768 dimensions x 4 bytes are 60,000 KiB, or 20,000 in each of 3 shards with 1 segment. Less than half of that
+  # puts most of them into a graph. A lower one would make steady writes rewrite the segment more often.
+  indexingThresholdKb: 9000
   defaultSegmentNumber: 1
   # New points are merged into a segment until it has this size. Full segments then stay as they are.
   maxSegmentSizeKb: 1000000
@@ -55,6 +54,8 @@ optimizers:
   maxOptimizationThreads: 4
 performance:
   maxSearchThreads: 8
+  # All cores but two, so that an index build stays below the target of the HorizontalPodAutoscaler.
+  optimizerCpuBudget: -2
 
 # Requests beyond these limits are mistakes, and could take all of the memory.
 strictMode:
@@ -102,6 +103,9 @@ autoscaling:
   enabled: true
   minReplicas: 3
   maxReplicas: 10
+  # 2.8 cores, which is 70 % of the limit. The cluster shrinks below 2.1, even while the optimizers use both of theirs.
+  targetCPUUtilizationPercentage: 280
+  searchReplicas: {enabled: true}
 
 networkPolicy:
   enabled: true

@@ -1141,6 +1141,9 @@ proxy:
   # @min: 1
   # @max: 100
   replicas: 2
+  # -- Spread searches over all ready servers, also those of one connection. Other requests follow
+  # `service.sessionAffinity`.
+  spreadSearches: false
   # -- Image of nginx 1.22 or later that runs without root.
   image:
     # -- Registry, instead of the one in `repository`.
@@ -1499,7 +1502,8 @@ autoscaling:
   # @min: 1
   # @max: 100
   maxReplicas: 10
-  # -- Target CPU utilization of the server container, in percent of its request. null: ignore CPU.
+  # -- Target CPU utilization of the server container, in percent of its request. null: ignore CPU. A target above 100
+  # that the CPU limit puts out of reach becomes 70 % of that limit.
   # @type: integer|null
   # @min: 1
   targetCPUUtilizationPercentage: 70
@@ -1509,6 +1513,15 @@ autoscaling:
   # @type: integer|null
   # @min: 1
   targetMemoryUtilizationPercentage: null
+  # -- While there are more pods than `minReplicas`, shepherd gives every pod a replica of the large collections, so that
+  # each answers searches by itself. See docs/operations/scale.md.
+  searchReplicas:
+    # -- Create search replicas. It has no effect without shepherd, or on a standby.
+    enabled: false
+    # -- Collections that get none.
+    # @type: []string
+    # @pattern: ^[^,]+$
+    except: []
   # -- How fast the cluster scales, as `behavior` of a HorizontalPodAutoscaler. The default adds one pod every 5 minutes
   # and removes one every 15 minutes. `scaleDown` has no effect without shepherd.
   # @type: object

@@ -97,3 +97,24 @@ func TestHardened(t *testing.T) {
 		}, timeouts.Rollout, 2*time.Second)
 	})
 }
+
+// hardenedValues are those of the default installation. kind has neither a load balancer nor a CSI driver of its own.
+func (d *deployment) hardenedValues(t *testing.T, own ...string) release.Values {
+	t.Helper()
+	hardened, err := os.ReadFile("../../values/values-hardened.yaml")
+	require.NoError(t, err)
+	base := []string{string(hardened), smallLogs, "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}"}
+	return d.values(t, append(base, own...)...)
+}
+
+// installHardened installs them. Clients of the deployment then go through its proxy.
+func (d *deployment) installHardened(t *testing.T, own ...string) {
+	t.Helper()
+	d.shepherd = true
+	proxy, grpc := d.exposeProxy(t)
+	d.Install(t, release.Chart, d.hardenedValues(t, own...))
+	d.WaitReady(t, 3)
+	d.followTrust(t)
+	d.grpc = grpc
+	proxy.awaitProxy(t, 2)
+}

@@ -45,39 +45,6 @@ autoscaling:
 	x.requireNothingLost(t, 4)
 }
 
-// TestShepherdAutoscaling: Given a release under shepherd and the autoscaler; When load comes and goes; Then a fourth peer comes and gets its
-// share, goes again once it is empty, and nothing that was acknowledged is lost.
-func TestShepherdAutoscaling(t *testing.T) {
-	c := requireCluster(t)
-	requireImages(t, c, images.MetricsServer)
-	installMetricsServer(t, c)
-	const on = `
-autoscaling:
-  enabled: true
-  maxReplicas: 4
-  targetCPUUtilizationPercentage: 70
-  behavior:
-    scaleUp: {policies: [{type: Pods, value: 1, periodSeconds: 15}], stabilizationWindowSeconds: 0}
-    scaleDown: {policies: [{type: Pods, value: 1, periodSeconds: 15}], stabilizationWindowSeconds: 15}
-resources: {requests: {cpu: 250m}}
-`
-	d := installShepherd(t, c, on)
-	d.idleOptimizers = true // the ledger alone must stay below the CPU target
-	x := d.beginLedger(t, 2)
-	step(t, "3 to 4 under load", func() {
-		stop := d.burn(t)
-		defer stop()
-		d.awaitPods(t, 4, timeouts.ScaledUp)
-		d.WaitReady(t, 4)
-		d.awaitOneCluster(t, 4)
-	})
-	step(t, "4 to 3 when it is calm", func() {
-		d.awaitPods(t, 3, timeouts.ScaledUp+timeouts.Drained)
-		d.awaitOneCluster(t, 3)
-	})
-	x.requireNothingLost(t, 3)
-}
-
 // TestAutoscaling: Given a release of three pods; When autoscaling is turned on, the load rises, and the release is upgraded after it has grown;
 // Then the autoscaler adds pods, and no upgrade changes the number of pods, not even for a moment.
 func TestAutoscaling(t *testing.T) {

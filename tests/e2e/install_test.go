@@ -88,7 +88,7 @@ func testSettings(t *testing.T, d *deployment) {
 		assert.Equal(t, 1024, config.HNSW.EFConstruct, "hnsw.efConstruct")
 		assert.Equal(t, 6000, config.HNSW.FullScanThreshold, "hnsw.fullScanThresholdKb")
 		assert.Equal(t, 8, config.HNSW.MaxIndexingThreads, "hnsw.maxIndexingThreads")
-		assert.Equal(t, new(2000), config.Optimizers.IndexingThreshold, "optimizers.indexingThresholdKb")
+		assert.Equal(t, new(9000), config.Optimizers.IndexingThreshold, "optimizers.indexingThresholdKb")
 		assert.Equal(t, new(4), config.Optimizers.MaxOptimizationThreads, "optimizers.maxOptimizationThreads")
 		assert.Equal(t, 2, config.Params.ReplicationFactor, "collection.replicationFactor")
 		assert.Equal(t, 3, config.Params.ShardNumber, "collection.shardNumber")

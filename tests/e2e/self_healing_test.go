@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -26,31 +25,19 @@ func TestSelfHealing(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	requireImages(t, c, images.Nginx, images.Shepherd)
-	hardened, err := os.ReadFile("../../values/values-hardened.yaml")
-	require.NoError(t, err)
 	d := prepare(t, c)
-	d.shepherd = true
-	values := func(own string) release.Values {
-		// kind has neither a load balancer nor a CSI driver of its own.
-		return d.values(t, string(hardened), smallLogs, "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}", own)
-	}
-	proxy, grpc := d.exposeProxy(t)
-	d.Install(t, release.Chart, values("{}"))
-	d.WaitReady(t, 3)
-	d.followTrust(t)
-	d.grpc = grpc
-	proxy.awaitProxy(t, 2)
+	d.installHardened(t)
 
 	t.Run("damaged_files", d.testDamagedFiles)
 	t.Run("too_little_memory", func(t *testing.T) {
 		x := d.beginLedgerOf(t, 3, 2)
 		step(t, "pod 0 alone gets too little, and is killed", func() {
-			d.Upgrade(t, release.Chart, values("{updateStrategy: {type: OnDelete}, resources: {requests: {memory: 16Mi}, limits: {memory: 16Mi}}}"))
+			d.Upgrade(t, release.Chart, d.hardenedValues(t, "{updateStrategy: {type: OnDelete}, resources: {requests: {memory: 16Mi}, limits: {memory: 16Mi}}}"))
 			d.deletePod(t, d.Fullname()+"-0")
 			d.awaitStatusText(t, "container qdrant ran out of memory")
 		})
 		// A write needs two of the three replicas, so the ledger fails if a healthy pod stops first.
-		d.Upgrade(t, release.Chart, values("resources: {limits: {memory: 1100Mi}}"))
+		d.Upgrade(t, release.Chart, d.hardenedValues(t, "resources: {limits: {memory: 1100Mi}}"))
 		d.WaitReady(t, 3)
 		x.requireNothingLost(t, 3)
 	})

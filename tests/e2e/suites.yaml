@@ -83,7 +83,7 @@ suites:
   - name: autoscaling
     subject: the autoscaler, with shepherd and without
     tests: [TestAutoscaling, TestShepherdAutoscaling, TestPageCache]
-    needs: [metrics-server]
+    needs: [metrics-server, nginx]
     uses:
       - "q-shepherd: get autoscaling/horizontalpodautoscalers"
   - name: security

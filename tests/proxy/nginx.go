@@ -35,6 +35,19 @@ type nginx struct {
 // start runs nginx with the configuration of the chart, with shepherd, for some values below `proxy` and some other sections.
 func start(t testing.TB, server *qdrantprocess.Server, values string, sections ...string) *nginx {
 	t.Helper()
+	return startBefore(t, server, addressesOf(server), values, sections...)
+}
+
+// addresses are those of a server or a Service.
+type addresses struct{ rest, grpc string }
+
+func addressesOf(server *qdrantprocess.Server) addresses {
+	return addresses{strings.TrimPrefix(server.URL(), "http://"), server.GRPC()}
+}
+
+// startBefore is start with a Service for searches. Session affinity leads all else to the server.
+func startBefore(t testing.TB, server *qdrantprocess.Server, searches addresses, values string, sections ...string) *nginx {
+	t.Helper()
 	binary := os.Getenv(binaryVariable)
 	if binary == "" {
 		var err error
@@ -51,6 +64,8 @@ func start(t testing.TB, server *qdrantprocess.Server, values string, sections .
 		"127.0.0.1:6339", n.measures,
 		"q-qdrant-upstream:6333", strings.TrimPrefix(server.URL(), "http://"),
 		"q-qdrant-upstream:6334", server.GRPC(),
+		"q-qdrant-searches:6333", searches.rest,
+		"q-qdrant-searches:6334", searches.grpc,
 		"include /tmp/resolver.conf;", "",
 		"q-qdrant-$ordinal.q-qdrant-headless."+chart.Namespace+".svc.cluster.local:6333", strings.TrimPrefix(server.URL(), "http://"),
 		"/tmp/", n.directory+"/",

@@ -295,7 +295,7 @@ func TestProductionSettings(t *testing.T) {
 		"storage.hnsw_index.ef_construct":             number("1024"),
 		"storage.hnsw_index.max_indexing_threads":     number("8"),
 		"storage.hnsw_index.full_scan_threshold_kb":   number("6000"),
-		"storage.optimizers.indexing_threshold_kb":    number("2000"),
+		"storage.optimizers.indexing_threshold_kb":    number("9000"),
 		"storage.optimizers.max_segment_size_kb":      number("1000000"),
 		"storage.collection.shard_number":             number("3"),
 		"storage.performance.max_search_threads":      number("8"),

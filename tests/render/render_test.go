@@ -102,7 +102,7 @@ func TestEverythingAtOnceStillHolds(t *testing.T) {
 		"Role/q-qdrant-pod", "Role/q-qdrant-restore", "Role/q-qdrant-volumes", "Role/q-shepherd", "RoleBinding/q-qdrant-backup",
 		"RoleBinding/q-qdrant-growth", "RoleBinding/q-qdrant-pod", "RoleBinding/q-qdrant-restore", "RoleBinding/q-qdrant-volumes", "RoleBinding/q-shepherd",
 		"Secret/q-qdrant-tls-live", "Service/q-qdrant", "Service/q-qdrant-clients", "Service/q-qdrant-headless", "Service/q-qdrant-lb",
-		"Service/q-qdrant-proxy", "Service/q-qdrant-upstream", "Service/q-shepherd", "ServiceAccount/q-qdrant", "ServiceAccount/q-qdrant-backup",
+		"Service/q-qdrant-proxy", "Service/q-qdrant-searches", "Service/q-qdrant-upstream", "Service/q-shepherd", "ServiceAccount/q-qdrant", "ServiceAccount/q-qdrant-backup",
 		"ServiceAccount/q-qdrant-growth", "ServiceAccount/q-qdrant-prune", "ServiceAccount/q-qdrant-restore", "ServiceAccount/q-qdrant-verify",
 		"ServiceAccount/q-qdrant-volumes", "ServiceAccount/q-shepherd", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd", "StatefulSet/q-qdrant",
 		"StorageClass/qdrant-fast", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.claims",

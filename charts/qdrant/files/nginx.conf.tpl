@@ -153,6 +153,22 @@ http {
         keepalive 32;
         keepalive_time 5m;
     }
+    {{- if $proxy.spreadSearches }}
+
+    # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
+    # soon after it has turned unready.
+    {{- range $api, $port := dict "rest" 6333 "grpc" 6334 }}
+    upstream {{ $api }}-searches {
+        {{- range until 3 }}
+        server {{ include "qdrant.proxy.searches" $ }}:{{ $port }} max_fails=0;
+        {{- end }}
+        keepalive 32;
+        keepalive_requests 100;
+        keepalive_time 1s;
+        keepalive_timeout 4s;
+    }
+    {{- end }}
+    {{- end }}
     {{- if include "qdrant.proxy.tls.secretName" . }}
 
     # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
@@ -240,6 +256,11 @@ http {
         location = /readiness {
             proxy_pass {{ include "qdrant.scheme" . }}://rest/readyz;
         }
+        {{- if $proxy.spreadSearches }}
+        location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+            proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
+        }
+        {{- end }}
         # Snapshots have any size, and take their time.
         location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
             client_max_body_size 0;
@@ -295,6 +316,11 @@ http {
             add_header grpc-status 7 always;
             add_header grpc-message "{{ $readOnly }}" always;
             return 200 "";
+        }
+        {{- end }}
+        {{- if $proxy.spreadSearches }}
+        location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-searches;
         }
         {{- end }}
         # Snapshots take their time, as on REST.

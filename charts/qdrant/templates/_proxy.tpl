@@ -14,6 +14,11 @@ and that pod with one server.
 {{ include "qdrant.fullname" . }}-upstream
 {{- end }}
 
+{{/* The Service without affinity through which the proxy sends searches. */}}
+{{- define "qdrant.proxy.searches" -}}
+{{ include "qdrant.fullname" . }}-searches
+{{- end }}
+
 {{/* The labels by which the Deployment, Services and policies select the pods of the proxy. */}}
 {{- define "qdrant.proxy.selectorLabels" -}}
 app: {{ include "qdrant.name" . }}-proxy

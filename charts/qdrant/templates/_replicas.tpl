@@ -84,3 +84,26 @@ Usage: {{ include "qdrant.quorum.tolerated" 3 }}
 {{- if eq .metadata.name (include "qdrant.fullname" $) -}}true{{- end -}}
 {{- end -}}
 {{- end }}
+
+{{/*
+The CPU target of the HorizontalPodAutoscaler; empty if there is none. That of the production profile is above its request.
+Over other resources it can be out of reach, since the autoscaler acts only from a tenth above it.
+*/}}
+{{- define "qdrant.autoscaling.cpuTarget" -}}
+{{- with .Values.autoscaling.targetCPUUtilizationPercentage -}}
+{{- $target := int . -}}
+{{- $request := include "qdrant.millicores" ($.Values.resources.requests).cpu | int -}}
+{{- $limit := include "qdrant.millicores" ($.Values.resources.limits).cpu | int -}}
+{{- if and $limit (gt $target 100) -}}
+{{- $reach := div (mul 100 $limit) ($request | default $limit) -}}
+{{- if ge (mul 11 $target) (mul 10 $reach) }}{{ $target = div (mul 7 $reach) 10 | max 1 }}{{ end -}}
+{{- end -}}
+{{- $target -}}
+{{- end -}}
+{{- end }}
+
+{{/* A quantity of CPU in thousandths; 0 if it is not set. */}}
+{{- define "qdrant.millicores" -}}
+{{- $text := toString . -}}
+{{- trimSuffix "m" $text | float64 | mulf (hasSuffix "m" $text | ternary 1 1000) | int -}}
+{{- end }}

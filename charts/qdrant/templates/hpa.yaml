@@ -14,8 +14,8 @@ spec:
   maxReplicas: {{ int .maxReplicas }}
   # Measure the server container only, because the other containers do not reflect its load.
   metrics:
-    {{- range list (list "cpu" .targetCPUUtilizationPercentage) (list "memory" .targetMemoryUtilizationPercentage) }}
-    {{- if not (kindIs "invalid" (last .)) }}
+    {{- range list (list "cpu" (include "qdrant.autoscaling.cpuTarget" $)) (list "memory" .targetMemoryUtilizationPercentage) }}
+    {{- if last . }}
     - type: ContainerResource
       containerResource:
         name: {{ first . }}

@@ -48,6 +48,15 @@ spec:
             {{- with .Values.collection.minReplicationFactor }}
             - {name: SHEPHERD_MIN_REPLICATION_FACTOR, value: {{ int . | quote }}}
             {{- end }}
+            {{- if and .Values.autoscaling.enabled .Values.autoscaling.searchReplicas.enabled (not (include "qdrant.standby" .)) }}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: {{ int .Values.autoscaling.minReplicas | quote }}}
+            {{- with (.Values.resources.limits).memory | default (.Values.resources.requests).memory }}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: {{ quote . }}}
+            {{- end }}
+            {{- with .Values.autoscaling.searchReplicas.except }}
+            - {name: SHEPHERD_SEARCH_REPLICAS_EXCEPT, value: {{ join "," . | quote }}}
+            {{- end }}
+            {{- end }}
             {{- with .Values.rebalance }}
             - {name: SHEPHERD_STRATEGY, value: {{ .strategy | quote }}}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: {{ .maxConcurrentTransfers | quote }}}

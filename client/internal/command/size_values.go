@@ -27,7 +27,7 @@ collection:
 hnsw: {m: %d, efConstruct: 100}
 # Large shards get large segments, because a search walks the graph of each. With steady writes after the load, raise
 # the collection's indexing_threshold: see docs/operations/indexing.md.
-optimizers: {maxSegmentSizeKb: 2048000}
+optimizers: {maxSegmentSizeKb: 2048000, indexingThresholdKb: %d}
 
 persistence:
   data: {size: %dGi}
@@ -53,6 +53,15 @@ func writeValues(out io.Writer, c sizing.Collection, p sized, flags string) erro
 	_, err := fmt.Fprintf(out, valuesFormat,
 		count(int64(c.Points)), c.Dimensions, size(p.Memory), size(p.Disk), flags,
 		p.Peers, autoscaling, p.PeerMemory, p.PeerMemory,
-		c.Copies, p.Shards, vectors, c.M, p.PeerDisk, p.PeerSnapshots)
+		c.Copies, p.Shards, vectors, c.M, indexingThreshold(p.Shards), p.PeerDisk, p.PeerSnapshots)
 	return err
+}
+
+// indexingThreshold returns that of values-prod.yaml for as many shards as it has. More shards need a lower one, so that
+// small collections still get a graph.
+func indexingThreshold(shards int) (kib int) {
+	if shards <= 3 {
+		return 9000
+	}
+	return 2000
 }

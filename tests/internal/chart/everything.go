@@ -55,6 +55,7 @@ proxy:
   enabled: true
   only: true
   administration: true
+  spreadSearches: true
   tls: {existingSecret: public-certificate}
   headers: {X-Frame-Options: SAMEORIGIN}
   trustedNetworks: [10.0.0.0/8]
@@ -80,7 +81,7 @@ networkPolicy:
   extraEgress: [{to: [{ipBlock: {cidr: 198.51.100.0/24}}], ports: [{port: 443, endPort: 500, protocol: TCP}]}]
 serviceAccount: {annotations: {example.org/role: qdrant}}
 resources: {requests: {cpu: 1000m, memory: 1024Mi, ephemeral-storage: "1e9"}, limits: {cpu: 2.5, memory: 4096Mi}}
-autoscaling: {enabled: true}
+autoscaling: {enabled: true, searchReplicas: {enabled: true, except: [archive]}}
 affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: Exists}]}]}}}
 topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: qdrant, app.kubernetes.io/name: qdrant, app.kubernetes.io/instance: RELEASE}}}]
 nodeSelector: {disk: nvme}

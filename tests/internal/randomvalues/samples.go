@@ -50,16 +50,17 @@ var samples = parse(map[string][]string{
 	"extraObjects":                             {`[]`, `[{apiVersion: v1, kind: ConfigMap, metadata: {name: more, namespace: "{{ .Release.Namespace }}"}}]`},
 
 	// Patterns that allow nearly everything, also what YAML cannot hold.
-	"image.allowUntestedMinor":  {`null`, `"1.20"`},
-	"image.registry":            {`null`, `mirror.example.org:5000/a`},
-	"image.repository":          {`docker.io/qdrant/qdrant`, `qdrant`},
-	"shepherd.image.registry":   {`null`, `localhost:5000`},
-	"shepherd.image.repository": {`example.org/shepherd`, `shepherd`},
-	"proxy.image.registry":      {`null`, `localhost:5000`},
-	"proxy.image.repository":    {`docker.io/nginxinc/nginx-unprivileged`, `nginx`},
-	"proxy.headers":             {`{}`, `{X-Frame-Options: SAMEORIGIN, Referrer-Policy: ""}`},
-	"backup.exclude":            {`[]`, `[a, "b *"]`},
-	"rebalance.untouched":       {`[]`, `[a, "b c"]`},
+	"image.allowUntestedMinor":          {`null`, `"1.20"`},
+	"image.registry":                    {`null`, `mirror.example.org:5000/a`},
+	"image.repository":                  {`docker.io/qdrant/qdrant`, `qdrant`},
+	"shepherd.image.registry":           {`null`, `localhost:5000`},
+	"shepherd.image.repository":         {`example.org/shepherd`, `shepherd`},
+	"proxy.image.registry":              {`null`, `localhost:5000`},
+	"proxy.image.repository":            {`docker.io/nginxinc/nginx-unprivileged`, `nginx`},
+	"proxy.headers":                     {`{}`, `{X-Frame-Options: SAMEORIGIN, Referrer-Policy: ""}`},
+	"backup.exclude":                    {`[]`, `[a, "b *"]`},
+	"autoscaling.searchReplicas.except": {`[]`, `[a, "b c"]`},
+	"rebalance.untouched":               {`[]`, `[a, "b c"]`},
 
 	// The cluster of the tests has IPv4, and the usual range of node ports.
 	"service.ipFamilies":     {`[]`, `[IPv4]`},

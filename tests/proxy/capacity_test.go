@@ -1,0 +1,212 @@
+package proxy
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/prometheus/procfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+)
+
+const (
+	// coresOfPeer lets two cores stand for ten pods.
+	coresOfPeer = 0.12
+	warmUp      = 3 * time.Second
+	rowLength   = 15 * time.Second
+)
+
+// capacity is a cluster of ten peers with one collection, of which the first few stand for the pods.
+type capacity struct {
+	*testing.B
+	servers  []*qdrantprocess.Server
+	queries  []string
+	recorded plan.SearchReplicas
+}
+
+// BenchmarkCapacity measures the searches a second of 3 to 10 pods with equal CPU limits. It needs Linux.
+//
+//	QDRANT_BIN=… go test -v -run '^$' -bench Capacity -benchtime 1x -timeout 1h ./tests/proxy
+func BenchmarkCapacity(b *testing.B) {
+	c := startCapacity(b)
+	c.place(3)
+	three := c.rate(3, c.urls(3)...)
+	b.Logf("production, 3 pods: %.1f searches a second, %.0f CPU ms a write", three, c.writeCost(3))
+	for _, pods := range []int{6, 10} {
+		b.Logf("%d pods, of which 3 have shards: %.2f", pods, c.rate(pods, c.urls(pods)...)/three)
+	}
+	for _, pods := range []int{4, 6, 10} {
+		c.place(pods)
+		b.Logf("production, %d pods: %.2f, %.0f CPU ms a write", pods, c.rate(pods, c.urls(pods)...)/three, c.writeCost(pods))
+	}
+
+	c.send(http.MethodPatch, c.servers[0].URL()+"/collections/c?timeout=120", `{"params": {"replication_factor": 3, "write_consistency_factor": 2}}`)
+	c.place(3)
+	three = c.rate(3, c.urls(3)...)
+	b.Logf("hardened, 3 pods: %.1f searches a second", three)
+	for _, pods := range []int{3, 10} {
+		c.place(pods)
+		n := startBefore(b, c.servers[0], startService(b, c.servers[:pods]...).addresses, "spreadSearches: true")
+		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rate(pods, "http://"+n.http)/three)
+	}
+}
+
+func startCapacity(b *testing.B) *capacity {
+	b.Helper()
+	objects := chart.Render(b, "performance: {optimizerCpuBudget: 0}", chart.Over("values-prod.yaml"))
+	c := &capacity{B: b, servers: objects.StartServers(b, 10).Servers}
+	db, err := workload.Connect(c.servers[0].GRPC(), "", nil)
+	require.NoError(b, err)
+	defer func() { _ = db.Close() }()
+	data := wordvectors.Clustered(10_000, workload.GraphDimensions)
+	_, err = workload.LoadDefault(b.Context(), db, "c", data.Base)
+	require.NoError(b, err)
+	for _, query := range data.Queries.Vectors {
+		text, err := json.Marshal(query)
+		require.NoError(b, err)
+		c.queries = append(c.queries, string(text))
+	}
+	return c
+}
+
+func (c *capacity) urls(pods int) (urls []string) {
+	for _, server := range c.servers[:pods] {
+		urls = append(urls, server.URL())
+	}
+	return urls
+}
+
+func (c *capacity) send(method, url, body string) {
+	answer, err := resttest.SendJSON(c.Context(), "", method, url, body)
+	if assert.NoError(c, err) {
+		assert.Equal(c, http.StatusOK, answer.StatusCode, answer.Text)
+	}
+}
+
+// settled returns the state of the cluster once all peers agree on it, and no transfer runs.
+func (c *capacity) settled() (state topology.ClusterState) {
+	var targets []topology.Target
+	for i, server := range c.servers {
+		targets = append(targets, topology.Target{Pod: server.Name, Ordinal: i, Reader: clusterapi.New(server.URL(), "")})
+	}
+	require.NoError(c, wait.Until(c.Context(), "the end of the transfers", wait.Options{Every: 200 * time.Millisecond}, func(ctx context.Context) error {
+		state, _ = topology.Observe(ctx, targets, time.Minute)
+		for _, shard := range state.Collections[0].Shards {
+			if !shard.Agreed || len(shard.Transfers) > 0 {
+				return fmt.Errorf("shard %d is changing", shard.ID)
+			}
+		}
+		return nil
+	}))
+	return state
+}
+
+// place carries out shepherd's plan for a number of pods. The other peers are drained, and stay members.
+func (c *capacity) place(pods int) {
+	state := c.settled()
+	goal := plan.Goal{
+		Strategy: plan.Count, Repair: true, Targets: map[clusterapi.PeerID]bool{}, Leaving: map[clusterapi.PeerID]bool{},
+		Search: plan.SearchGoal{Wanted: pods > 3, MayAdd: true, Memory: 16 << 30, Replicas: c.recorded},
+	}
+	for _, m := range state.Members {
+		goal.Targets[m.ID], goal.Leaving[m.ID] = m.Ordinal < pods, m.Ordinal >= pods
+	}
+	goal.Running = goal.Leaving
+	whole, _ := plan.Ahead(state, goal)
+	require.Empty(c, whole.Blocked)
+	first := clusterapi.New(c.servers[0].URL(), "")
+	for _, m := range whole.Moves {
+		c.recorded = c.recorded.After(m)
+		if m.Kind != plan.DropReplica {
+			require.NoError(c, first.ReplicateShard(c.Context(), "c", m.Shard.Shard, m.From, m.To, clusterapi.Snapshot))
+			c.settled()
+		}
+		if m.Kind != plan.ReplicateShard {
+			require.NoError(c, first.DropReplica(c.Context(), "c", m.Shard.Shard, m.From))
+			c.settled()
+		}
+	}
+}
+
+// rate returns the searches a second of six clients for each pod, which take the addresses in turn.
+func (c *capacity) rate(pods int, urls ...string) float64 {
+	ctx, stop := context.WithCancel(c.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	for _, server := range c.servers[:pods] {
+		running.Go(func() { c.throttle(ctx, server) })
+	}
+	var sent, answered atomic.Int64
+	for range 6 * pods {
+		running.Go(func() {
+			for ctx.Err() == nil {
+				n := int(sent.Add(1))
+				c.send(http.MethodPost, urls[n%len(urls)]+"/collections/c/points/query", `{"query": `+c.queries[n%len(c.queries)]+`}`)
+				answered.Add(1)
+			}
+		})
+	}
+	<-time.After(warmUp)
+	before := answered.Load()
+	<-time.After(rowLength)
+	return float64(answered.Load()-before) / rowLength.Seconds()
+}
+
+// throttle suspends a server while it has used more than its CPU limit. Unlike a cgroup, that needs no privileges.
+func (c *capacity) throttle(ctx context.Context, server *qdrantprocess.Server) {
+	const period, mostSaved = 20 * time.Millisecond, 0.02
+	defer func() { assert.NoError(c, server.Thaw()) }()
+	used, last := c.cpuSeconds(server), time.Now()
+	credit, frozen := 0.0, false
+	for ctx.Err() == nil {
+		now := <-time.After(period)
+		total := c.cpuSeconds(server)
+		credit = min(mostSaved, credit+coresOfPeer*now.Sub(last).Seconds()-(total-used))
+		used, last = total, now
+		switch {
+		case credit < 0 && !frozen:
+			assert.NoError(c, server.Freeze())
+		case credit >= 0 && frozen:
+			assert.NoError(c, server.Thaw())
+		}
+		frozen = credit < 0
+	}
+}
+
+func (c *capacity) cpuSeconds(servers ...*qdrantprocess.Server) (sum float64) {
+	for _, server := range servers {
+		process, notFound := procfs.NewProc(server.PID())
+		stat, unread := process.Stat()
+		assert.NoError(c, cmp.Or(notFound, unread))
+		sum += stat.CPUTime()
+	}
+	return sum
+}
+
+// writeCost returns the CPU milliseconds of all pods for the upsert of one point, without its later indexing.
+func (c *capacity) writeCost(pods int) float64 {
+	const writes = 60
+	before := c.cpuSeconds(c.servers[:pods]...)
+	for i := range writes {
+		c.send(http.MethodPut, c.servers[0].URL()+"/collections/c/points?wait=true", fmt.Sprintf(`{"points": [{"id": %d, "vector": %s}]}`, 1<<30+i, c.queries[i]))
+	}
+	return 1000 * (c.cpuSeconds(c.servers[:pods]...) - before) / writes
+}

@@ -1,0 +1,69 @@
+package proxy
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/qdrant/go-client/qdrant"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+)
+
+// TestSearchesAreSpread: Given two servers, each with a point whose id is its number; When one client searches on one connection;
+// Then each ready server answers, one that is unready soon no longer does, and other requests stay with one server.
+func TestSearchesAreSpread(t *testing.T) {
+	t.Parallel()
+	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{Single: true, APIKey: key}).Servers
+	send := func(method, url, body string) string {
+		answer := call(t, http.DefaultClient, method, url, strings.NewReader(body), "Content-Type", "application/json")
+		require.Equal(t, http.StatusOK, answer.StatusCode, answer.Text)
+		return answer.Text
+	}
+	for i, server := range servers {
+		send("PUT", server.URL()+"/collections/c", `{"vectors": {"size": 1, "distance": "Dot"}}`)
+		send("PUT", server.URL()+"/collections/c/points?wait=true", fmt.Sprintf(`{"points": [{"id": %d, "vector": [1]}]}`, i))
+	}
+	searches := startService(t, servers...)
+	n := startBefore(t, servers[0], searches.addresses, "spreadSearches: true, limits: {requestsPerSecond: 1000000}")
+	db, err := workload.Connect(n.grpc, key, nil)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = db.Close() })
+
+	overREST := func(operation string) uint64 {
+		var answer struct {
+			Result struct{ Points []struct{ ID uint64 } }
+		}
+		require.NoError(t, json.Unmarshal([]byte(send("POST", "http://"+n.http+"/collections/c/points/"+operation, "{}")), &answer))
+		return answer.Result.Points[0].ID
+	}
+	for api, answeredBy := range map[string]func() uint64{
+		"REST": func() uint64 { return overREST("query") },
+		"gRPC": func() uint64 {
+			points, err := db.Query(t.Context(), &qdrant.QueryPoints{CollectionName: "c"})
+			require.NoError(t, err)
+			return points[0].GetId().GetNum()
+		},
+	} {
+		// The sequential client uses one connection of each worker, which takes 100 requests at most.
+		for _, only := range []uint64{0, 1} {
+			searches.ready.Store(&[]*qdrantprocess.Server{servers[only]})
+			elsewhere := 0
+			for range 300 {
+				if answeredBy() != only {
+					elsewhere++
+				}
+			}
+			assert.LessOrEqual(t, elsewhere, 200, api)
+			assert.Equal(t, only, answeredBy(), api)
+		}
+	}
+	assert.Zero(t, overREST("scroll"))
+	send("PUT", "http://"+n.http+"/collections/c/points?wait=true", `{"points": [{"id": 7, "vector": [1]}]}`)
+	send("GET", servers[0].URL()+"/collections/c/points/7", "")
+}
