@@ -1,7 +1,6 @@
 package render
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
@@ -88,13 +86,10 @@ func (s measuredServer) addSlowly(vectors [][]float32) {
 		require.NoError(s, err)
 		batch = nil
 		<-time.After(200 * time.Millisecond)
-		require.NoError(s, wait.Until(s.Context(), "the optimizers", wait.Options{}, func(ctx context.Context) error {
-			info, err := s.db.GetCollectionInfo(ctx, "c")
-			if err == nil && info.GetStatus() == qdrant.CollectionStatus_Yellow {
-				return fmt.Errorf("the status is %s", info.GetStatus())
-			}
-			return err
-		}))
+		require.Eventually(s, func() bool {
+			info, err := s.db.GetCollectionInfo(s.Context(), "c")
+			return err == nil && info.GetStatus() != qdrant.CollectionStatus_Yellow
+		}, time.Hour, 100*time.Millisecond)
 	}
 }
 

@@ -120,6 +120,10 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	case r.points > 0 && t.onlyFromSource() && s.isTemporary(t.Shard, t.From, t.To):
 		*t = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
 		return s
+	// A recorded difference would hold up every drain.
+	case r.points > 0 && s.isMereSearchCopy(p, *t):
+		t.Stage, t.Why = plan.Failed, plan.WhySearch
+		return s
 	}
 	s = s.withDifference(p, j, r.points, t.Method != "")
 	if r.points == 0 && t.Why != "" {

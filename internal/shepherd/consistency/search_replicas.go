@@ -27,3 +27,11 @@ func (s State) remainingSearchReplicas(p topology.ClusterState) plan.SearchRepli
 		return !exists || len(shard.Replicas) <= factors[r.Shard.Collection]
 	})
 }
+
+// isMereSearchCopy reports whether a search replica has nothing that its source lacks. One that has restarted may have
+// acknowledged writes alone.
+func (s State) isMereSearchCopy(p topology.ClusterState, t Transfer) bool {
+	receiver, _ := p.Member(t.To)
+	recorded := slices.Contains(s.SearchReplicas, plan.SearchReplica{Shard: t.Shard, Peer: t.To})
+	return recorded && t.onlyFromSource() && receiver.Started.Equal(t.ReceiverStarted)
+}

@@ -40,8 +40,11 @@ func (d *draft) relieve() {
 	}
 }
 
-// replaced reports whether another copy that lasts was made to replace the one on the peer.
+// replaced reports whether another copy that lasts was made to replace the one on the peer, or a search replica does.
 func (d *draft) replaced(s *shard, id clusterapi.PeerID) bool {
+	if len(s.forSearch) > 0 && d.dispensable(s, id) {
+		return true
+	}
 	lasts := func(other clusterapi.PeerID) bool { return other != id && d.serves(s, other) && d.staying(other) }
 	return slices.ContainsFunc(d.surplus(s), func(group []clusterapi.PeerID) bool {
 		return slices.Contains(group, id) && slices.ContainsFunc(group, lasts)

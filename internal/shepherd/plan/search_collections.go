@@ -60,7 +60,11 @@ func (d *draft) searchedCollections() []searchedCollection {
 
 // suits reports whether every peer is to have all shards of the collection. If one lacks the room, none gets search
 // replicas, so that balancing can still relieve it.
-func (d *draft) suits(c searchedCollection, bounds searchBounds) bool {
+func (d *draft) suits(c searchedCollection) bool {
+	bounds := toAdd
+	if d.multiplied[c.Name] {
+		bounds = toKeep
+	}
 	if !d.goal.Search.Wanted || c.percent < bounds.dataPercent || !d.mayMultiply(c) {
 		return false
 	}
@@ -89,7 +93,7 @@ func (d *draft) fitsWhole(c searchedCollection, id clusterapi.PeerID, bounds sea
 	}
 	stored := d.loads.bytes[id] + missing
 	lacksMemory := 100*stored > bounds.memoryPercent*d.goal.Search.Memory
-	_, lacksDisk := d.goal.lacks(id, d.arriving[id], missing+bounds.spareDisk*stored)
+	_, lacksDisk := d.goal.lacks(id, 0, missing+bounds.spareDisk*stored)
 	overQuota := d.goal.Full[id] || d.goal.Filled[id]
 	return !lacksMemory && !lacksDisk && !overQuota
 }

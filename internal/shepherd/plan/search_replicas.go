@@ -75,11 +75,9 @@ func (d *draft) reconcileSearchReplicas() {
 		if !d.multiplied[c.Name] {
 			continue
 		}
-		keep := d.suits(c, toKeep)
+		keep := d.suits(c)
 		for _, s := range c.shards {
-			if urgent || !keep {
-				d.dropUnfinished(s)
-			}
+			d.dropUnfinished(s, urgent || !keep)
 			if !keep {
 				d.dropSearchReplicas(s)
 			}
@@ -89,7 +87,7 @@ func (d *draft) reconcileSearchReplicas() {
 		return
 	}
 	for _, c := range collections {
-		if d.suits(c, toAdd) {
+		if d.suits(c) {
 			d.addSearchReplicas(c)
 		}
 	}
@@ -122,10 +120,12 @@ func (d *draft) awaitsAnyComparison(s *shard) bool {
 	return slices.ContainsFunc(d.goal.Search.Uncompared, func(r Received) bool { return r.Shard == s.name })
 }
 
-// dropUnfinished drops the search replicas for which a drain or a repair would wait. The drop aborts their transfers.
-func (d *draft) dropUnfinished(s *shard) {
+// dropUnfinished drops the search replicas whose transfers have failed, or all that are not confirmed yet. The drop
+// aborts their transfers.
+func (d *draft) dropUnfinished(s *shard, all bool) {
 	for _, id := range s.holdersAmong(s.forSearch) {
-		if !d.confirmed(s, id) && d.dispensable(s, id) {
+		failed := d.goal.Avoid[s.name][id]
+		if (all || failed) && !d.confirmed(s, id) && d.dispensable(s, id) {
 			d.do(s, Move{Kind: DropReplica, From: id, Why: WhySearch})
 		}
 	}
@@ -152,7 +152,10 @@ func (d *draft) confirmed(s *shard, id clusterapi.PeerID) bool {
 func (d *draft) dispensable(s *shard, id clusterapi.PeerID) bool {
 	sends := slices.ContainsFunc(s.Transfers, func(t clusterapi.Transfer) bool { return t.From == id })
 	hasSent := slices.ContainsFunc(d.goal.Search.Uncompared, func(r Received) bool { return r.Shard == s.name && r.From == id })
-	if sends || hasSent || s.frozen != "" || d.goal.Differing[s.name] {
+	// One that was recovered from a WAL can have writes that it has acknowledged alone.
+	recovered := slices.Contains(d.goal.Search.Uncompared, Received{Shard: s.name, To: id, Stage: Comparing})
+	neededForComparison := sends || hasSent || recovered
+	if neededForComparison || s.frozen != "" || d.goal.Differing[s.name] {
 		return false
 	}
 	others := 0

@@ -82,6 +82,8 @@ func TestWhichSearchReplicasAreDropped(t *testing.T) {
 		"the source of a comparison":      {"1,2,3,4", uncompared(3, 4), false},
 		"the source of a transfer":        {"3,1,2,4p+4", unwanted, false},
 		"not compared itself":             {"1,2,3", uncompared(1, 3), true},
+		"recovered, and not compared":     {"1,2,3", uncompared(0, 3), false},
+		"a failed transfer":               {"1,2,3d", func(g *Goal) { g.Avoid = map[ShardName]map[clusterapi.PeerID]bool{searched: peers(3)} }, true},
 		"peers disagree":                  {"1,2,3~", unwanted, false},
 		"being copied":                    {"1,2,3p+3", func(*Goal) {}, false},
 		"being copied during a drain":     {"1,2,3p+3", leaves, true},
@@ -158,4 +160,20 @@ func TestOnlyBalancingWaitsForAnIndexBuild(t *testing.T) {
 	assert.Empty(t, Make(p, goal).Moves)
 	goal.Leaving = peers(1)
 	assert.Len(t, Make(p, goal).Now(), 2)
+}
+
+func TestANewPodGetsACollectionBetweenTheBounds(t *testing.T) {
+	t.Parallel()
+	p := drawn(t, "1 2 3 4", "a/2: 1,2,3")
+	goal := searchGoalOf(p, 3)
+	goal.Search.Memory = 150
+	assert.Equal(t, []string{"search a/0: copy 1>4"}, lines(Make(p, goal).Moves))
+}
+
+func TestASearchReplicaRelievesAFullPeer(t *testing.T) {
+	t.Parallel()
+	p := drawn(t, "1 2 3 4", "a/2: 1d,2,3")
+	goal := searchGoalOf(p, 3)
+	goal.Full, goal.Relieve = peers(1), peers(1)
+	assert.Equal(t, []string{"repair a/0: drop 1"}, lines(Make(p, goal).Moves))
 }
