@@ -790,9 +790,12 @@ backup:
   # @type: duration
   resumeWithin: 6h
   # -- Recovery point objective: how old the newest backup may be. After that an alert fires, and nothing is pruned. It
-  # must cover the interval of the schedule and the time that a backup takes. A Job that takes longer is terminated.
+  # must cover the interval of the schedule and the time that a backup takes.
   # @type: duration
   rpo: 30h
+  # -- A backup or a prune that takes longer is terminated. null: `rpo`.
+  # @type: duration|null
+  deadline: null
   # -- Recovery time objective: an alert fires if a verification takes longer.
   # @type: duration
   rto: 1h

@@ -38,6 +38,8 @@ type attempts struct {
 	streams map[clusterapi.PeerID]int
 	// failedComparisons counts how often the replicas could not be compared.
 	failedComparisons int
+	// suspect is what the attempt to continue the log has found.
+	suspect string
 }
 
 const (
@@ -56,7 +58,7 @@ func (t *taker) choose(
 	if len(candidates) == 0 {
 		return candidate{}, unread
 	}
-	differing, err := task.compareIDs(ctx, candidates)
+	differing, err := task.compare(ctx, candidates, true)
 	if err == nil {
 		err = unread
 	}
@@ -102,9 +104,9 @@ func (t task) candidates(ctx context.Context, replicas clusterclient.Replicas, s
 	return found, unread
 }
 
-// compareIDs counts what each candidate has and lacks, and returns ids that only some of them have.
-func (t task) compareIDs(ctx context.Context, candidates []candidate) ([]clusterapi.PointID, error) {
-	shard := compare.Shard{Collection: t.source.Name, ID: t.shard, IDsOnly: true}
+// compare counts what each candidate has and lacks, and returns the ids of points in which they differ.
+func (t task) compare(ctx context.Context, candidates []candidate, idsOnly bool) ([]clusterapi.PointID, error) {
+	shard := compare.Shard{Collection: t.source.Name, ID: t.shard, IDsOnly: idsOnly}
 	for _, c := range candidates {
 		shard.Replicas = append(shard.Replicas, c.peer)
 	}

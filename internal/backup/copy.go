@@ -24,10 +24,10 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 	if !t.wanted(task.source.Name) {
 		return nil
 	}
-	if done, err := t.copyFromLog(ctx, task); done || err != nil {
+	tried := &attempts{streams: map[clusterapi.PeerID]int{}}
+	if done, err := t.copyFromLog(ctx, task, tried); done || err != nil {
 		return err
 	}
-	tried := &attempts{streams: map[clusterapi.PeerID]int{}}
 	err := t.Cluster.Retry(ctx, func() error {
 		if err := t.Window.check(time.Now()); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (t *taker) concernsAll(ctx context.Context, err error) bool {
 // attempt copies one replica. The cluster acknowledges a write only after it has deactivated the replicas that missed
 // it, so a replica that is Active before and after has every write that was acknowledged before.
 func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
-	snapshot := catalog.Snapshot{Started: time.Now().UTC(), DeletesChecked: true}
+	snapshot := catalog.Snapshot{Started: time.Now().UTC(), DeletesChecked: true, Suspect: tried.suspect}
 	replicas, err := t.Cluster.Replicas(ctx, task.source.Name, task.shard)
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (t *taker) checkStillActive(ctx context.Context, task task, peer clusterapi
 func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task task, how method) (catalog.Counts, error) {
 	ctx, meter, stop := t.Progress.meter(ctx)
 	defer stop()
-	at := replica{peer: from.peer, collection: task.source.Name, shard: task.shard}
+	at := task.at(from.peer)
 	before, err := at.count(ctx)
 	if err != nil {
 		return catalog.Counts{}, err

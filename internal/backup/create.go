@@ -60,10 +60,8 @@ func (j Job) furnish(ctx context.Context, peer *clusterapi.Client, t Target, ste
 	if err := createShardKeys(ctx, peer, t.As, steps); err != nil {
 		return err
 	}
-	for _, field := range slices.Sorted(maps.Keys(t.Indexes)) {
-		if err := peer.CreateIndex(ctx, t.As, field, t.Indexes[field]); err != nil {
-			return err
-		}
+	if err := setIndexes(ctx, peer, t); err != nil {
+		return err
 	}
 	created, err := peer.Definition(ctx, t.As)
 	if err != nil {
@@ -91,6 +89,9 @@ func createShardKeys(ctx context.Context, peer *clusterapi.Client, collection st
 // complete gives a collection its last settings, and reads all of them back. A change of the optimizers would undo the
 // deletes of removeDeleted, but only a collection with prevent_unoptimized gets one, and that has no lists of ids.
 func (j Job) complete(ctx context.Context, p Plan, t Target) error {
+	if err := j.resetIndexes(ctx, t); err != nil {
+		return err
+	}
 	if err := j.update(ctx, t.As, collectionconfig.Completion(t.Config)); err != nil {
 		return err
 	}
@@ -129,4 +130,26 @@ func readBack(ctx context.Context, peer *clusterapi.Client, t Target) (clusterap
 	configs, err := readConfigs(ctx, peer)
 	got.Config = configs[t.As]
 	return got, err
+}
+
+// setIndexes creates each index, because the server lists one that only some shards have.
+func setIndexes(ctx context.Context, peer *clusterapi.Client, t Target) error {
+	got, err := peer.Definition(ctx, t.As)
+	if err != nil {
+		return err
+	}
+	for field := range got.Indexes {
+		if t.Indexes[field] != nil {
+			continue
+		}
+		if err := peer.DeleteIndex(ctx, t.As, field); err != nil {
+			return err
+		}
+	}
+	for _, field := range slices.Sorted(maps.Keys(t.Indexes)) {
+		if err := peer.CreateIndex(ctx, t.As, field, t.Indexes[field]); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -70,7 +69,11 @@ func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica)
 		return at, fmt.Errorf("%s has a replica that is not Active, or a transfer: see shepherd status", at)
 	}
 	at.peer = slices.Collect(maps.Values(before.Active))[0]
-	if err := j.sendAndDiagnose(ctx, p, s, at, before); err != nil {
+	send := j.sendAndDiagnose
+	if s.Replays() {
+		send = j.replayOnce
+	}
+	if err := send(ctx, p, s, at, before); err != nil {
 		return at, err
 	}
 	removed, err := j.removeDeleted(ctx, p, s, at)
@@ -92,7 +95,7 @@ func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica)
 			return at, err
 		}
 	}
-	return at, nil
+	return at, j.checkEvidence(ctx, p, s, at, after)
 }
 
 // checkCount compares the points of a restored replica with those that the source had.
@@ -130,6 +133,13 @@ const unpackRate = 2 << 20
 
 // send downloads a snapshot once. No upload ends before the hash of the snapshot is known to be right.
 func (j Job) send(ctx context.Context, p Plan, s catalog.Shard, at replica, to clusterclient.Replicas) error {
+	return j.upload(ctx, at, to, s.Bytes(), func(ctx context.Context, to io.Writer) error {
+		return j.download(ctx, to, s.Tar(), p.options.Identities)
+	})
+}
+
+// upload sends a snapshot of about so many bytes to some replicas.
+func (j Job) upload(ctx context.Context, at replica, to clusterclient.Replicas, bytes int64, produce func(context.Context, io.Writer) error) error {
 	ctx, meter, stop := j.Progress.meter(ctx)
 	defer stop()
 	// Each upload runs to its end, because Qdrant 1.18 goes on with a recovery that its client has abandoned.
@@ -146,11 +156,11 @@ func (j Job) send(ctx context.Context, p Plan, s catalog.Shard, at replica, to c
 			return err
 		})
 	}
-	downloadErr := j.download(ctx, io.MultiWriter(writers...), s.Tar(), p.options.Identities)
+	downloadErr := produce(ctx, io.MultiWriter(writers...))
 	for _, pipe := range pipes {
 		_ = pipe.CloseWithError(downloadErr)
 	}
-	meter.stall.Reset(stallTimeout + time.Duration(s.Bytes()/unpackRate)*time.Second)
+	meter.stall.Reset(stallTimeout + time.Duration(bytes/unpackRate)*time.Second)
 	uploadErr := uploads.Wait()
 	if downloadErr != nil {
 		return downloadErr
@@ -161,29 +171,6 @@ func (j Job) send(ctx context.Context, p Plan, s catalog.Shard, at replica, to c
 func (j Job) download(ctx context.Context, to io.Writer, objects []catalog.Object, identities archive.Identities) error {
 	for _, o := range objects {
 		if err := j.Catalog.Read(ctx, to, o, identities); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// startOptimizers has the points of the logs indexed, which a server does only after the next write. A collection update
-// would start the optimizers too, but could undo the deletes of removeDeleted.
-func (j Job) startOptimizers(ctx context.Context, t Target) error {
-	hasLog := func(s catalog.Shard) bool { return s.Log != nil }
-	noPoint := object{"must": []object{{"has_id": []int{}}}}
-	for _, shards := range groupByKey(t.Shards) {
-		if !slices.ContainsFunc(shards, hasLog) {
-			continue
-		}
-		var keys []json.RawMessage
-		if shards[0].Key != nil {
-			keys = append(keys, shards[0].Key)
-		}
-		err := j.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
-			return m.Leader.DeleteMatching(ctx, t.As, keys, noPoint)
-		})
-		if err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // candidates returns the backups that the options can mean: at least one.
 func (j Job) candidates(ctx context.Context, o RestoreOptions) (catalog.Backups, error) {
-	list, err := j.Catalog.ListOnly(ctx, o.ID)
+	list, err := j.Catalog.Overview(ctx, o.ID)
 	if err != nil {
 		return nil, err
 	}

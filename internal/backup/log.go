@@ -2,11 +2,11 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -16,45 +16,55 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
-	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 )
 
 const (
 	// restartPatience is how long a run waits for the replicas that it follows. Another replica would be copied whole.
 	restartPatience = 3 * time.Minute
-	// applyPatience is how long the count of a shard waits for the entries that were read.
-	applyPatience = 5 * time.Second
+	// mostCompared bounds the replicas whose contents are compared after a restart. Of larger ones, the ids are.
+	mostCompared = 256 << 20
 )
 
+var errDifferAfterRestart = errors.New("its replicas differ after a restart")
+
 // copyFromLog takes a shard from the last backup and its WAL. It returns false if the segments have to be copied.
-func (t *taker) copyFromLog(ctx context.Context, task task) (done bool, _ error) {
+func (t *taker) copyFromLog(ctx context.Context, task task, tried *attempts) (done bool, _ error) {
 	if !t.followsLog(task) {
 		return false, nil
 	}
-	lineage := t.lineage(task)
-	last, found := t.base.logs[lineage]
-	if !found || t.base.due[lineage] {
+	last, found := t.base.logOf(t.lineage(task))
+	if !found {
 		t.Log.Info("copying the segments of shard " + task.String() + " to begin a new log")
 		return false, nil
 	}
 	cluster := t.Cluster
 	cluster.Patience = min(cluster.Patience, max(time.Second, restartPatience-time.Since(t.began)))
 	err := cluster.Retry(ctx, func() error { return t.continueLog(ctx, task, last) })
-	switch {
-	case err == nil:
+	if err == nil {
 		return true, nil
+	}
+	t.noteBrokenLog(task)
+	switch {
 	case ofStore(err) || ctx.Err() != nil:
 		return false, fmt.Errorf("copying the log of shard %s: %w", task, err)
-	case t.base.mayKeep(task, last):
+	case errors.Is(err, errDifferAfterRestart):
+		tried.streams[last.Cursor.Peer]++ // so that another replica is preferred
+		tried.suspect = "its replicas differed after a restart: see shepherd compare"
+	case t.base.mayKeep(task, last) && !errors.Is(err, wal.ErrDisagrees):
 		t.Log.Warn(fmt.Sprintf("shard %s keeps its recovery point %s, unless you set --fallback-every=0: %v",
 			task, last.Started.Format(time.RFC3339), err))
 		t.include(task, last)
 		return true, nil
-	default:
-		t.Log.Warn("copying the segments of shard " + task.String() + " instead of its log: " + err.Error())
-		return false, nil
 	}
+	t.Log.Warn("copying the segments of shard " + task.String() + " instead of its log: " + err.Error())
+	return false, nil
+}
+
+func (t *taker) noteBrokenLog(task task) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.brokenLogs[task.String()] = true
 }
 
 func ofStore(err error) bool {
@@ -81,14 +91,18 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 	case peer == nil:
 		return fmt.Errorf("its replica on peer %s is not Active, or does not answer", cursor.Peer)
 	}
+	before := cursor.Server.Started
 	cursor.Server, err = task.checkRestart(ctx, replicas, cursor)
 	if err != nil {
 		return err
 	}
 	snapshot.Cursor = &cursor
-	snapshot, err = t.extendAndCount(ctx, task, peer, snapshot)
+	snapshot, err = t.extend(ctx, task, peer, snapshot)
 	if err != nil {
 		return err
+	}
+	if snapshot.Cursor.Unproven && !cursor.Server.Started.Equal(before) {
+		return clusterclient.Refuse("%w: its server has restarted, and may have replayed a write that had failed", wal.ErrDisagrees)
 	}
 	snapshot.Ended = time.Now().UTC()
 	t.include(task, snapshot)
@@ -113,13 +127,14 @@ func (t task) checkRestart(ctx context.Context, replicas clusterclient.Replicas,
 	if err != nil {
 		return server, err
 	}
-	differing, err := t.compareIDs(ctx, candidates)
+	large := slices.ContainsFunc(candidates, func(c candidate) bool { return c.mostBytes() > mostCompared })
+	differing, err := t.compare(ctx, candidates, large || len(candidates) == 1)
 	switch {
 	case err != nil:
 		return server, err
 	case len(differing) > 0:
-		return server, clusterclient.Refuse("its replicas differ after a restart")
-	case !replicas.Settled:
+		return server, clusterclient.Refusal(errDifferAfterRestart)
+	case !replicas.Settled && !cursor.Unproven:
 		// The next run compares the replica that is away now.
 		return cursor.Server, nil
 	default:
@@ -127,8 +142,7 @@ func (t task) checkRestart(ctx context.Context, replicas clusterclient.Replicas,
 	}
 }
 
-// storeWithLog stores the segments between two tails of the WAL. The first has the deletes that a snapshot lacks during
-// an optimization, and is read early because the next flush may delete it. Without both, the snapshot has no log.
+// storeWithLog stores the segments, and the entries that were logged meanwhile. If that fails, the snapshot has no log.
 func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) error {
 	early, logErr := t.beginLog(ctx, task, from, *snapshot)
 	split, err := t.storeSegments(ctx, task, from, snapshot, true)
@@ -140,6 +154,7 @@ func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, sna
 	}
 	if logErr != nil {
 		t.Log.Warn("shard " + task.String() + " has no log: " + logErr.Error())
+		t.noteBrokenLog(task)
 	}
 	if snapshot.Log != nil {
 		return nil
@@ -151,31 +166,62 @@ func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, sna
 	return err
 }
 
+// beginLog returns a snapshot whose log begins at the present end of the WAL, because the segments will have what the
+// entries before it did. Only deletes are missing there during an optimization, so the log begins with entries of its own,
+// which delete what the unflushed entries name and the replica no longer has.
 func (t *taker) beginLog(ctx context.Context, task task, from candidate, snapshot catalog.Snapshot) (catalog.Snapshot, error) {
 	bounded, cancel := context.WithTimeout(ctx, clusterclient.ChangeTimeout)
 	defer cancel()
 	if err := features.Log.RequireProof(bounded, from.peer, from.server.Version); err != nil {
 		return snapshot, err
 	}
-	cancelled, err := from.peer.LastCancelledOptimization(bounded, task.source.Name, task.shard)
+	past, err := t.readTail(ctx, task, from.peer, nil, false)
 	if err != nil {
 		return snapshot, err
 	}
-	snapshot.Cursor.Cancelled = cancelled
-	return t.extend(ctx, task, from.peer, snapshot)
+	seen, err := t.ask(ctx, task, from.peer, past)
+	if err != nil {
+		return snapshot, err
+	}
+	if past.claims.Partial {
+		if status, err := task.status(ctx, from.peer); err != nil || status.Optimizing() {
+			return snapshot, cmp.Or(err, errors.New("it is optimizing after a bulk load or a transfer"))
+		}
+	}
+	cursor := *snapshot.Cursor
+	cursor.Cancelled = seen.cancelled
+	cursor.Unproven = past.claims.Check(seen.shown, task.source.hidesPoints()) != nil || past.claims.Unproven
+	cursor.Position = &past.End
+	snapshot.Cursor = &cursor
+
+	gone := past.claims.Gone(seen.shown, task.source.hidesPoints())
+	if gone.Empty() || past.End.Index < uint64(len(gone)) { // a first entry has nothing to delete
+		return snapshot, nil
+	}
+	deletes, err := t.Catalog.Write(ctx, t.summary.ID, task.name, ".wal", t.Format, func(to io.Writer) error {
+		return gone.Archive(to, past.End)
+	})
+	return extended(snapshot, wal.Span{Entries: uint64(len(gone)), End: past.End}, deletes), err
 }
 
 // joinLog gives a snapshot the early log, and the entries since. After an error, the snapshot is unchanged.
 func (t *taker) joinLog(ctx context.Context, task task, from candidate, early catalog.Snapshot, walIndex uint64, snapshot *catalog.Snapshot) error {
 	joined := *snapshot
 	joined.Log = early.Log
-	joined.Cursor = early.Cursor
+	joined.Cursor = new(*early.Cursor)
+	joined.Cursor.Unproven = false
+	t.work.forget(from.peer)
 	// The log has the deletes, and points that no list has.
 	joined.Live = nil
-	joined, err := t.extendAndCount(ctx, task, from.peer, joined)
+	joined, err := t.extend(ctx, task, from.peer, joined)
 	if err != nil {
 		return err
 	}
+	// These entries are replayed over segments that have some of them already.
+	if joined.Cursor.Unproven {
+		return errors.New("an update of many points may have failed while its segments were copied")
+	}
+	joined.Cursor.Unproven = early.Cursor.Unproven
 	// The snapshot of a WAL without entries skips one index.
 	if end := joined.Cursor.Position.Index; end+1 < walIndex {
 		return fmt.Errorf("the WAL on the volume ends at entry %d, and that of the server at %d", end, walIndex)
@@ -184,77 +230,58 @@ func (t *taker) joinLog(ctx context.Context, task task, from candidate, early ca
 	return nil
 }
 
-// extendAndCount is extend for the end of a snapshot.
-func (t *taker) extendAndCount(ctx context.Context, task task, peer *clusterapi.Client, last catalog.Snapshot) (catalog.Snapshot, error) {
-	at := replica{peer: peer, collection: task.source.Name, shard: task.shard}
-	before, err := at.count(ctx)
+// extend stores the entries after the cursor of a snapshot, if the replica confirms them.
+func (t *taker) extend(ctx context.Context, task task, peer *clusterapi.Client, last catalog.Snapshot) (catalog.Snapshot, error) {
+	before, err := task.at(peer).count(ctx)
 	if err != nil {
 		return last, err
 	}
-	s, err := t.extend(ctx, task, peer, last)
+	next, err := t.readTail(ctx, task, peer, last.Cursor.Position, true)
 	if err != nil {
 		return last, err
 	}
-	if s.Cursor.Entries > last.Cursor.Entries || last.Points.Unapplied {
-		applied := task.awaitApplied(ctx, peer, *s.Cursor.Position)
-		after, err := at.count(ctx)
-		if err != nil {
-			return last, err
-		}
-		if err := task.checkOptimizations(ctx, peer, *s.Cursor); err != nil {
-			return last, err
-		}
-		estimated := task.source.hidesPoints() || !before.exact || !after.exact
-		s.Points = catalog.Counts{Before: before.points, After: after.points, Estimated: estimated, Written: true, Unapplied: !applied}
+	s := extended(last, next.Span, next.object)
+	if next.Entries > 0 || last.Evidence == nil {
+		err = t.confirm(ctx, task, peer, next, before, &s)
+	} else {
+		err = t.confirmIdle(ctx, task, peer, before, s)
+	}
+	if err != nil {
+		return last, err
 	}
 	return s, t.checkStillActive(ctx, task, s.Cursor.Peer)
 }
 
-// checkOptimizations ends a log after an optimization was cancelled, as by an update of the collection that changes no
-// setting. That can bring deleted points back without an entry, and later entries would then replay differently.
-func (t task) checkOptimizations(ctx context.Context, peer *clusterapi.Client, cursor catalog.Cursor) error {
-	ctx, cancel := context.WithTimeout(ctx, clusterclient.ChangeTimeout)
-	defer cancel()
-	cancelled, err := peer.LastCancelledOptimization(ctx, t.source.Name, t.shard)
-	if cancelled != "" && cancelled != cursor.Cancelled {
-		return clusterclient.Refuse("an optimization was cancelled or has failed, which can bring deleted points back")
-	}
-	return err
+// tail is the end of a replica's WAL. Its object is zero unless it has entries and is stored.
+type tail struct {
+	wal.Span
+	claims *wal.Claims
+	object catalog.Object
 }
 
-// awaitApplied reports whether a replica has applied the entries before a position. After a restart, it does not tell
-// until the next write.
-func (t task) awaitApplied(ctx context.Context, peer *clusterapi.Client, end wal.Position) bool {
-	ctx, cancel := context.WithTimeout(ctx, applyPatience)
-	defer cancel()
-	_, err := t.await(ctx, peer, func(_, now clusterapi.ReplicaStatus) bool {
-		return now.Queue.Applied != nil && *now.Queue.Applied+1 >= end.Index
-	})
-	return err == nil
-}
-
-// extend stores the entries after the cursor of a snapshot.
-func (t *taker) extend(ctx context.Context, task task, peer *clusterapi.Client, s catalog.Snapshot) (catalog.Snapshot, error) {
+func (t *taker) readTail(ctx context.Context, task task, peer *clusterapi.Client, after *wal.Position, keep bool) (tail, error) {
 	reading, meter, stop := t.Progress.meter(ctx)
 	defer stop()
-	tail, body, err := t.WAL.Fetch(reading, peer.URL(), wal.Request{Collection: task.source.Name, Shard: task.shard, After: s.Cursor.Position})
+	span, body, err := t.WAL.Fetch(reading, peer.URL(), wal.Request{Collection: task.source.Name, Shard: task.shard, After: after})
 	if clusterapi.HasStatus(err, http.StatusGone) {
-		return s, clusterclient.Refusal(err)
+		return tail{}, clusterclient.Refusal(err)
 	}
 	if err != nil {
-		return s, err
+		return tail{}, err
 	}
 	defer func() { _ = body.Close() }()
-	var o catalog.Object
-	if tail.Entries > 0 {
-		vectors := slices.Collect(maps.Keys(collectionconfig.VectorSchemas(task.source.Config)))
-		o, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".wal", t.Format, func(to io.Writer) error {
-			return wal.CheckReplay(bufio.NewReader(io.TeeReader(body, io.MultiWriter(meter, to))), vectors)
-		})
+	read := tail{Span: span, claims: wal.NewClaims(task.source.schema())}
+	produce := func(to io.Writer) error {
+		return read.claims.Read(bufio.NewReader(io.TeeReader(body, io.MultiWriter(meter, to))))
+	}
+	if keep && span.Entries > 0 {
+		read.object, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".wal", t.Format, produce)
+	} else {
+		err = produce(io.Discard)
 	}
 	// The store has had its own patience.
 	if ofStore(err) || errors.Is(err, wal.ErrCut) {
-		return s, clusterclient.Refusal(err)
+		return read, clusterclient.Refusal(err)
 	}
-	return extended(s, tail, o), err
+	return read, err
 }

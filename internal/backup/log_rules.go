@@ -67,6 +67,12 @@ func (b base) dueForRenewal() map[string]bool {
 	return due
 }
 
+// logOf returns the snapshot whose log a run continues. An earlier release has not checked its logs, so they end.
+func (b base) logOf(lineage string) (catalog.Snapshot, bool) {
+	last, found := b.logs[lineage]
+	return last, found && !last.Unchecked() && !b.due[lineage]
+}
+
 // mayKeep reports whether a snapshot whose log does not continue stays as it is for now. A bulk load cuts the log in
 // every run, and each copy of the segments under writes makes the server rebuild one.
 func (b base) mayKeep(task task, last catalog.Snapshot) bool {

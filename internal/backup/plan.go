@@ -155,6 +155,10 @@ func (o RestoreOptions) plan(b catalog.Backup, contents catalog.Contents, to des
 		t := o.target(b.ID, c, to)
 		p.Collections = append(p.Collections, t)
 		wrong = append(wrong, to.refuses(t))
+		if slices.ContainsFunc(c.Shards, catalog.Shard.Unchecked) {
+			p.Notes = append(p.Notes, fmt.Sprintf("the log of collection %s lacks evidence of its source, because an earlier release has "+
+				"taken it: after a write that failed halfway, some points may differ", c.Name))
+		}
 		original := Target{Collection: withFactor(c, 0)}
 		if t.Replicas() < original.Replicas() {
 			p.Notes = append(p.Notes, fmt.Sprintf("collection %s had %d replicas: raise its replication_factor and "+

@@ -25,6 +25,14 @@ type replica struct {
 
 func (r replica) String() string { return fmt.Sprintf("shard %s/%d", r.collection, r.shard) }
 
+func (r replica) name() clusterapi.ShardName {
+	return clusterapi.ShardName{Collection: r.collection, Shard: r.shard}
+}
+
+func (r replica) retrieve(ctx context.Context, ids []clusterapi.PointID, contents bool) ([]clusterapi.Point, error) {
+	return compare.Retrieve(ctx, r.peer, r.name(), ids, contents)
+}
+
 // exactUpTo bounds exact counts, for which the server collects all ids in memory.
 const exactUpTo = 2_000_000
 
@@ -59,7 +67,8 @@ func (r replica) countByIDs(ctx context.Context) (count, error) {
 	return counted, err
 }
 
-// fingerprint hashes all ids and payloads in the order of the ids. The hash of the object covers the vectors.
+// fingerprint hashes all ids and payloads in the order of the ids. The hash of the object covers the vectors, and after a
+// replay the evidence does.
 func (r replica) fingerprint(ctx context.Context) (catalog.Fingerprint, error) {
 	var f catalog.Fingerprint
 	hash := sha256.New()

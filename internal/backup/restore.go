@@ -28,10 +28,7 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	read := func(b catalog.Backup) catalog.Contents {
-		contents, _ := j.Catalog.Contents(ctx, b, o.Identities)
-		return contents
-	}
+	read := j.reader(ctx, o)
 	b, notes := o.pick(list, to.identity, read)
 	if err := o.checkSuccessor(list, b, read); err != nil {
 		return Plan{}, err
@@ -43,6 +40,7 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 		return Plan{}, errors.Join(problem, p.Damage())
 	}
 	if err != nil {
+		p.Notes = append(p.Notes, o.lastBackupsOf(list, b, read)...)
 		lines := strings.Join(append([]string{""}, p.Notes...), "\n")
 		return p, fmt.Errorf("backup %s cannot be restored: %w%s", b.ID, err, lines)
 	}
@@ -114,7 +112,7 @@ func (j Job) Restore(ctx context.Context, p Plan) error {
 	for _, t := range p.Collections {
 		if err := j.restoreCollection(ctx, p, t); err != nil {
 			goOn, explained := j.giveUp(ctx, t, err)
-			failed = errors.Join(failed, explained)
+			failed = errors.Join(failed, explained, j.nameBackupWithoutLog(ctx, p, t, err))
 			if !goOn {
 				return failed
 			}

@@ -66,12 +66,14 @@ type taker struct {
 	notes   []string
 	// base is what an incremental backup can take from the one before.
 	base base
+	work workReports
 
 	mu          sync.Mutex
 	snapshots   map[string]catalog.Snapshot // by name
 	failed      map[string]string           // the error, by collection
 	failedFirst map[string]string           // the same of the first round, which is closer to the cause
 	streams     map[clusterapi.PeerID]int   // how many each peer has been asked for
+	brokenLogs  map[string]bool             // by shard
 }
 
 // ErrPartial is the result of a backup that exists, and lacks the collections that could not be copied.
@@ -83,6 +85,7 @@ func (j Job) Take(ctx context.Context, options TakeOptions) (Taken, error) {
 	t := &taker{
 		Job: j, TakeOptions: options, process: rand.Text(), began: time.Now().UTC(),
 		snapshots: map[string]catalog.Snapshot{}, failed: map[string]string{}, streams: map[clusterapi.PeerID]int{},
+		brokenLogs: map[string]bool{}, work: workReports{byPeer: map[string]map[clusterapi.ShardName]clusterapi.ReplicaWork{}},
 	}
 	t.summary = catalog.Summary{ID: catalog.NewID(t.began), Started: t.began, Shepherd: t.Version}
 	err := t.take(ctx)
@@ -299,6 +302,7 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 	}
 	t.summary.Ended = time.Now().UTC()
 	t.summary.Server = server
+	t.summary.BrokenLogs = len(t.brokenLogs)
 	t.summary = t.summary.WithTotals(contents)
 	if slices.ContainsFunc(sources, func(s source) bool { return s.frozen }) {
 		// The other region may have taken writes for any time since.

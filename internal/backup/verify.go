@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -148,7 +147,7 @@ func search(ctx context.Context, peer *clusterapi.Client, collection string) err
 		return err
 	}
 	for _, point := range page.Points {
-		for name, vector := range vectorsOf(point) {
+		for name, vector := range point.Vectors() {
 			hits, err := peer.Nearest(ctx, collection, name, vector)
 			if err != nil {
 				return err
@@ -161,16 +160,4 @@ func search(ctx context.Context, peer *clusterapi.Client, collection string) err
 		}
 	}
 	return nil
-}
-
-// vectorsOf returns the vectors of a point by name. The unnamed vector has the name "".
-func vectorsOf(point clusterapi.Point) map[string]json.RawMessage {
-	if len(point.Vector) == 0 {
-		return nil
-	}
-	var named map[string]json.RawMessage
-	if json.Unmarshal(point.Vector, &named) != nil {
-		return map[string]json.RawMessage{"": point.Vector}
-	}
-	return named
 }

@@ -84,41 +84,6 @@ func (c *Client) ReplicaStatus(ctx context.Context, collection string, shard Sha
 	return *found, nil
 }
 
-// LastCancelledOptimization returns the UUID of the last optimization of this peer's replica that was cancelled or has
-// failed, or "". The server remembers a cancelled one for 16 optimizations, and until it restarts.
-func (c *Client) LastCancelledOptimization(ctx context.Context, collection string, shard ShardID) (string, error) {
-	type optimization struct {
-		UUID   string `json:"uuid"`
-		Status any    `json:"status"`
-	}
-	type shards struct {
-		ID     string `json:"id"`
-		Shards []struct {
-			ID    ShardID `json:"id"`
-			Local struct {
-				Optimizations struct {
-					Log []optimization `json:"log"`
-				} `json:"optimizations"`
-			} `json:"local"`
-		} `json:"shards"`
-	}
-	var newestFirst []optimization
-	act := fmt.Sprintf("reading the optimizations of shard %d of collection %s", shard, collection)
-	err := eachCollectionAt(ctx, c, act, 4, func(one shards) {
-		for _, s := range one.Shards {
-			if one.ID == collection && s.ID == shard {
-				newestFirst = s.Local.Optimizations.Log
-			}
-		}
-	})
-	for _, o := range newestFirst {
-		if o.Status != "done" && o.Status != "optimizing" {
-			return o.UUID, err
-		}
-	}
-	return "", err
-}
-
 // RetrieveReplica returns those of the points that this peer's replica of a shard has. With contents, they have their
 // payloads and vectors.
 func (c *Client) RetrieveReplica(ctx context.Context, collection string, shard ShardID, ids []PointID, contents bool) ([]Point, error) {

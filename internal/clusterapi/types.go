@@ -401,6 +401,18 @@ type Point struct {
 	Vector json.RawMessage `json:"vector"`
 }
 
+// Vectors returns the vectors of the point by name. The unnamed vector has the name "".
+func (p Point) Vectors() map[string]json.RawMessage {
+	if len(p.Vector) == 0 {
+		return nil
+	}
+	var named map[string]json.RawMessage
+	if json.Unmarshal(p.Vector, &named) != nil {
+		return map[string]json.RawMessage{"": p.Vector}
+	}
+	return named
+}
+
 // ScrollRequest requests a page of points in order of their ids.
 type ScrollRequest struct {
 	// Offset is the first id of the page; nil starts at the beginning.

@@ -108,6 +108,26 @@ func EachID(ctx context.Context, replica Reader, collection string, shard cluste
 	return c.each(ctx, func(points slice, _ bool) error { return each(points.ids()) })
 }
 
+// Retrieve returns those of some points that a replica has. With contents, they have their payloads and vectors.
+func Retrieve(ctx context.Context, replica Reader, name clusterapi.ShardName, ids []clusterapi.PointID, contents bool) ([]clusterapi.Point, error) {
+	c := &comparison{Shard: Shard{Replicas: []Reader{replica}}, limit: min(len(ids), mostPage)}
+	var found []clusterapi.Point
+	for len(ids) > 0 {
+		page := func() []clusterapi.PointID { return ids[:min(len(ids), c.limit)] } // read may lower the limit
+		points, err := c.read(ctx, func(ctx context.Context, _ int) ([]clusterapi.Point, error) {
+			return replica.RetrieveReplica(ctx, name.Collection, name.Shard, page(), contents)
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, versions := range points {
+			found = append(found, *versions[0])
+		}
+		ids = ids[len(page()):]
+	}
+	return found, nil
+}
+
 func (c *comparison) each(ctx context.Context, do func(points slice, last bool) error) error {
 	for from := (*clusterapi.PointID)(nil); ; {
 		points, next, err := c.scroll(ctx, from)

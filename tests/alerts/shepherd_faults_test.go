@@ -32,6 +32,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -420,6 +421,16 @@ func rottenBackup(t *testing.T, r *release) {
 		identity.Alter(t, backups, showcase.Needle, strings.ToLower(showcase.Needle))
 		run(1, "verify")
 	}, "ShepherdBackupFailed", "ShepherdBackupUnverified", "ShepherdBackupTooOld")
+	r.fires(t, func() {
+		withoutSidecar := func(ctx context.Context, network, address string) (net.Conn, error) {
+			if strings.HasSuffix(address, ":"+wal.Port) {
+				return nil, errors.New("the port is blocked")
+			}
+			return connect.Dial(ctx, network, address)
+		}
+		code, _, said := m.RunWith(t.Context(), withoutSidecar, "backup", "--incremental", "--incremental-log")
+		require.Zero(t, code, said)
+	}, "ShepherdBackupLogBroken")
 }
 
 // lostVolumeSnapshots has a set that loses one of its snapshots, so that it can be neither restored nor trusted by a prune.

@@ -17,7 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -204,8 +206,7 @@ func TestARefusedWriteIsNotReplayed(t *testing.T) {
 		{"POST", "/vectors/delete", `{"points": [1], "vector": ["typo"]}`},
 	} {
 		s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": [{"id": 1, "vector": {"dense": [1, 1, 1]}, "payload": {"n": 1}}]}`)
-		// A log can begin when the server has flushed a write after the refused one.
-		require.Eventually(t, func() bool { return !strings.Contains(f.works(t, "backup", s.flag), "has no log") }, patience, time.Second)
+		require.NotContains(t, f.works(t, "backup", s.flag), "has no log")
 		s.Call(t, write[0], "/collections/tuned/points"+write[1], write[2])
 		assert.Contains(t, f.works(t, "backup", s.flag), "the unknown vector", write)
 		f.requireRestores(t, s, "tuned")
@@ -295,6 +296,99 @@ func TestAShardKeepsNoRecoveryPointFromBeforeItReplacedAnother(t *testing.T) {
 			s.empty(t)
 			f.works(t, "restore", s.flag)
 			assert.Equal(t, 2, s.count(t, "next"))
+		})
+	}
+}
+
+func TestANewLogDoesNotRepeatADeleteThatTheSourceHasUndone(t *testing.T) {
+	slowtest.Skip(t)
+	f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
+	s.busy().Create(t, "busy")
+	f.works(t, "backup", s.flag)
+	require.True(t, f.newestShard(t).Replays(), "the log has the deletes that the segments lack")
+	f.requireRestores(t, s, "busy")
+	s.Call(t, "PATCH", "/collections/busy?timeout=120", `{"optimizers_config": {"deleted_threshold": 0.3}}`)
+	require.Eventually(t, func() bool { return s.count(t, "busy") == busytest.Written }, patience, 100*time.Millisecond)
+	f.works(t, "backup", s.flag)
+	s.Call(t, "POST", "/collections/busy/points/payload?wait=true", `{"filter": {}, "payload": {"private": true}}`)
+	f.continues(t, s)
+	f.requireRestores(t, s, "busy")
+}
+
+func TestAKeptShardGetsAnIndexThatWasCreatedAgain(t *testing.T) {
+	slowtest.Skip(t)
+	t.Parallel()
+	f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
+	const index = `{"field_name": "n", "field_schema": "integer"}`
+	s.createSealed(t, 1, 1)
+	s.Call(t, "PUT", "/collections/words/index?wait=true", index)
+	f.works(t, "backup", s.flag)
+	s.Call(t, "DELETE", "/collections/words/index/n?wait=true", "")
+	f.continues(t, s)
+	outrunTheLog(t, s)
+	s.Call(t, "PUT", "/collections/words/index?wait=true", index)
+	require.Contains(t, f.works(t, "backup", s.flag, "--fallback-every=7d"), "keeps its recovery point")
+	assert.Equal(t, 1, f.list(t)[2].BrokenLogs)
+
+	f.works(t, "restore", s.flag, "--as=copy")
+	restored, err := s.api.Definition(t.Context(), "copy")
+	require.NoError(t, err)
+	assert.Equal(t, clusterapi.Object{"n": "integer"}, restored.Indexes)
+
+	s.Call(t, "DELETE", "/collections/words?timeout=120", "")
+	f.works(t, "backup", s.flag)
+	f.fails(t, "--backup "+string(f.list(t)[2].ID), "restore", s.flag, "--collections=words")
+}
+
+func TestTheEvidenceOfALog(t *testing.T) {
+	slowtest.Skip(t)
+	t.Parallel()
+	f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
+	s.createSealed(t, 1, 1)
+	f.works(t, "backup", s.flag)
+	s.busy().Upsert(t, "words", 190, 210, 16)
+	f.continues(t, s)
+	contents := f.identity.Newest(t, f.Catalog)
+	shard := &contents.Collections[0].Shards[0]
+	commit := func() {
+		format, err := archive.NewFormat(true, []string{f.identity.Recipient})
+		require.NoError(t, errors.Join(err, f.WithIncremental(true).Commit(t.Context(), contents, format)))
+	}
+
+	shard.Evidence.Vectors[0]++
+	commit()
+	f.fails(t, "other vectors than the source had", "restore", s.flag, "--as=copy")
+	f.fails(t, "without a log is "+string(f.list(t)[0].ID), "restore", s.flag, "--as=copy")
+
+	shard.Evidence = nil // as an earlier release has it
+	commit()
+	assert.Contains(t, f.works(t, "restore", s.flag, "--as=copy"), "lacks evidence")
+	assert.Equal(t, s.Read(t, "words"), s.Read(t, "copy"))
+	assert.Contains(t, f.works(t, "backup", s.flag), "words/0 to begin a new log")
+}
+
+// BenchmarkManyCollections measures a run in which each collection has one new point.
+func BenchmarkManyCollections(b *testing.B) {
+	for _, collections := range []int{10, 100} {
+		b.Run(fmt.Sprint(collections), func(b *testing.B) {
+			f, s := withLog(b, startStore(b), startServers(b, 1, qdrantprocess.Options{}))
+			write := func(id int) {
+				for i := range collections {
+					s.busy().Upsert(b, fmt.Sprint("c", i), id, id+1, 2)
+				}
+			}
+			for i := range collections {
+				config := clusterapi.Object{"vectors": clusterapi.Object{"size": 2, "distance": "Dot"}, "wal_config": clusterapi.Object{"wal_capacity_mb": 1}}
+				require.NoError(b, s.api.CreateCollection(b.Context(), fmt.Sprint("c", i), config))
+			}
+			write(0)
+			f.works(b, "backup", s.flag)
+			for b.Loop() {
+				b.StopTimer()
+				write(1)
+				b.StartTimer()
+				f.continues(b, s)
+			}
 		})
 	}
 }

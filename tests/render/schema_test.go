@@ -358,6 +358,7 @@ var changed = map[string]string{
 	"shepherd.tend.resources.limits":                 `shepherd: {tend: {resources: {limits: {cpu: "7"}}}}`,
 	"guard.enabled":                                  `{guard: {enabled: false}, recovery: {deleteClaims: false, replaceLostNodes: false}}`,
 	"recovery.deleteClaims":                          `recovery: {deleteClaims: false, replaceLostNodes: false}`,
+	"backup.deadline":                                `backup: {deadline: 5h}`,
 	"recovery.lostNodeAfter":                         `recovery: {lostNodeAfter: 1h}`,
 	"volumeSnapshots.schedule":                       `volumeSnapshots: {schedule: 0 5 * * *}`,
 	"auth.generate":                                  `auth: {existingSecret: null, generate: true}`,

@@ -533,6 +533,19 @@ groups:
             Look at the Jobs in the namespace of backup.verify.namespace.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupUnverified.md
 
+      - alert: ShepherdBackupLogBroken
+        expr: max by (namespace, job) (shepherd_backup_broken_logs{job="shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: The logs of backups keep failing to continue
+          description: >-
+            For 2 hours, each backup has had shards whose log did not continue. Their recovery point can be an hour old.
+          runbook: >-
+            The log of the last backup Job gives the reason for each shard.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupLogBroken.md
+
       - alert: ShepherdRestoreTooSlow
         expr: |-
           max by (namespace, job) (shepherd_backup_restore_seconds{job="shepherd"})

@@ -26,7 +26,7 @@ spec:
       backoffLimit: {{ eq .command "backup" | ternary 3 0 }}
       {{- if not $restore }}
       # A Job whose pod cannot start would keep all later ones from running.
-      activeDeadlineSeconds: {{ include "qdrant.seconds" ($verify | ternary $.Values.backup.verify.within $.Values.backup.rpo) }}
+      activeDeadlineSeconds: {{ include "qdrant.seconds" ($verify | ternary $.Values.backup.verify.within ($.Values.backup.deadline | default $.Values.backup.rpo)) }}
       {{- end }}
       podFailurePolicy:
         rules:

@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"strings"
 	"time"
@@ -162,11 +163,10 @@ func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.F
 	if object.Bytes > maxLarge {
 		return fmt.Errorf("the description of the collections has more than %d MiB, which a restore would refuse", maxLarge>>20)
 	}
-	m := Manifest{Summary: contents.Summary, Contents: object}
+	maps.DeleteFunc(sizes, func(key string, _ int64) bool { return !strings.HasPrefix(key, c.under(data, id)) })
+	m := Manifest{Summary: contents.Summary, Contents: object, Listed: total(sizes) + object.Stored}
 	if c.Incremental {
 		m.Uses, err = c.writeUses(ctx, contents)
-	} else {
-		m.Listed = total(sizes) + object.Stored
 	}
 	if err != nil {
 		return err

@@ -84,33 +84,40 @@ func (l Backups) Stored() (bytes int64) {
 }
 
 // List returns all backups, or an error if the store withholds anything about them.
-func (c Catalog) List(ctx context.Context) (Backups, error) { return c.ListOnly(ctx, "") }
+// It reads the list of objects of each incremental backup.
+func (c Catalog) List(ctx context.Context) (Backups, error) { return c.listFormats(ctx, "", true) }
 
-// ListOnly is List for one backup, so that an unreadable other one does not matter. An empty ID means all.
-func (c Catalog) ListOnly(ctx context.Context, only ID) (Backups, error) {
+// Overview is List for long histories: it reads only the lists of objects that matter, or that may name a lost object.
+// With an ID it returns only that backup, so that an unreadable other one does not matter.
+func (c Catalog) Overview(ctx context.Context, only ID) (Backups, error) {
+	return c.listFormats(ctx, only, false)
+}
+
+func (c Catalog) listFormats(ctx context.Context, only ID, thorough bool) (Backups, error) {
 	formats, err := c.formats(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var all Backups
 	for _, format := range formats {
-		list, err := (&lister{Catalog: format}).list(ctx, only)
+		list, err := (&lister{Catalog: format, thorough: thorough}).list(ctx, only)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, list...)
 	}
-	slices.SortFunc(all, func(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(all, byStart)
 	return all, nil
 }
+
+func byStart(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.ID, b.ID)) }
 
 // lister is one listing of the backups of one format.
 type lister struct {
 	Catalog
 	// Only incremental backups need the fields below.
-	shared func() (Pool, error)
-	runs   func() (map[ID]Run, error)
-	seen   sync.Map // the keys of objects
+	thorough bool
+	runs     func() (map[ID]Run, error)
 }
 
 func (c *lister) list(ctx context.Context, only ID) (Backups, error) {
@@ -133,15 +140,17 @@ func (c *lister) list(ctx context.Context, only ID) (Backups, error) {
 			Accepted:      index[accepted][id] != "",
 		})
 	}
-	reading, ctx := errgroup.WithContext(ctx)
-	c.shared = sync.OnceValues(func() (Pool, error) { return c.pool(ctx) })
+	reading, untilError := errgroup.WithContext(ctx)
 	c.runs = sync.OnceValues(func() (map[ID]Run, error) { return c.begun(ctx) })
 	reading.SetLimit(16)
 	for i := range list {
-		reading.Go(func() error { return c.read(ctx, &list[i], index[verified][list[i].ID]) })
+		reading.Go(func() error { return c.read(untilError, &list[i], index[verified][list[i].ID]) })
 	}
 	if err := reading.Wait(); err != nil {
 		return nil, err
+	}
+	if c.Incremental {
+		return list, c.checkShared(ctx, list)
 	}
 	return list, nil
 }
@@ -177,11 +186,8 @@ func (c *lister) read(ctx context.Context, b *Backup, verification string) error
 		}
 		b.Verification = parseVerification(verification, text)
 	}
-	if b.Invalid != "" {
+	if b.Invalid != "" || c.Incremental {
 		return nil
-	}
-	if c.Incremental {
-		return c.checkShared(ctx, b)
 	}
 	sizes, err := c.Sizes(ctx, b.ID)
 	b.Missing = b.lacksObjects(sizes)
@@ -194,29 +200,6 @@ func (c *lister) noteDenied(b *Backup) error {
 	b.Cluster = runs[b.ID].Cluster
 	b.Invalid = "its manifest cannot be read: " + c.namePolicy(store.ErrDenied).Error()
 	return err
-}
-
-func (c *lister) checkShared(ctx context.Context, b *Backup) error {
-	pool, err := c.shared()
-	if err != nil {
-		return err
-	}
-	u, err := c.readUses(ctx, b.Manifest)
-	if Lost(err) {
-		b.Missing = true
-		return nil
-	}
-	if err != nil {
-		return c.namePolicy(err)
-	}
-	objects := u.Objects()
-	for _, o := range objects {
-		if _, seen := c.seen.LoadOrStore(o.Key, true); seen {
-			b.counted += o.Stored
-		}
-	}
-	pool.judge(b, append(objects, b.Contents))
-	return nil
 }
 
 // openManifest returns the manifest of a backup. If it cannot be trusted, it says why, and returns only what the ID tells

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/evidence"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
@@ -60,6 +61,8 @@ type Summary struct {
 	Reused int64 `json:"reused,omitempty"`
 	// Older is set if it has shards as an earlier backup had them. It then holds in place of Started.
 	Older time.Time `json:"older,omitzero"`
+	// BrokenLogs counts the shards whose log did not continue, or did not begin.
+	BrokenLogs int `json:"brokenLogs,omitempty"`
 	// DeletesChecked is false if a release has taken the backup that did not look for deleted points. Suspect counts the
 	// shards that may hold some all the same.
 	DeletesChecked bool `json:"deletesChecked,omitempty"`
@@ -136,9 +139,12 @@ type Manifest struct {
 	Contents Object `json:"contents"`
 	// Listed counts the bytes of all its data objects, also those of failed attempts, which could hide a loss from Stored.
 	Listed int64 `json:"listed,omitempty"`
-	// Uses takes the place of Listed in an incremental backup.
+	// Uses names the objects of an incremental backup.
 	Uses Object `json:"uses,omitzero"`
 }
+
+// AddedWithLists is Added with the lists of the backup's collections and objects.
+func (m Manifest) AddedWithLists() int64 { return m.Added() + m.Contents.Stored + m.Uses.Stored }
 
 // Object is a packed stream in the store.
 type Object struct {
@@ -202,6 +208,8 @@ type Snapshot struct {
 	Started time.Time `json:"started"`
 	Ended   time.Time `json:"ended"`
 	Points  Counts    `json:"points"`
+	// Evidence is what the replica had at the end of its log. The logs of earlier releases have none.
+	Evidence *evidence.Evidence `json:"evidence1,omitempty"`
 	// Live lists the ids that the replica had, if it was optimizing: before the snapshot, and after it if it was written to.
 	// A restore deletes the points that are in no list.
 	Live []Object `json:"liveIds,omitempty"`
@@ -213,6 +221,12 @@ type Snapshot struct {
 	// Standby is set if the replica is a standby's copy.
 	Standby Standby `json:"standby,omitzero"`
 }
+
+// Replays reports whether a restore replays entries of a log.
+func (s Snapshot) Replays() bool { return s.Cursor != nil && s.Cursor.Entries > 0 }
+
+// Unchecked reports whether it has a log that was not compared with its replica.
+func (s Snapshot) Unchecked() bool { return s.Replays() && s.Evidence == nil }
 
 // Tar returns the parts of the tar, in order.
 func (s Snapshot) Tar() []Object { return slices.Concat(s.Shared, s.Log, []Object{s.Object}) }
@@ -256,7 +270,8 @@ type Counts struct {
 	// Idle is true if nothing was written in between, and Written if something was. Both are false if that is unknown.
 	Idle    bool `json:"idle,omitempty"`
 	Written bool `json:"written,omitempty"`
-	// Unapplied is true if the log may have entries that the replica had not applied yet. The counts then prove nothing.
+	// Unapplied is true if the log of an earlier release may have entries that the replica had not applied yet.
+	// The counts then prove nothing.
 	Unapplied bool `json:"unapplied,omitempty"`
 }
 

@@ -32,6 +32,9 @@ type Cursor struct {
 	Server clusterapi.Process `json:"server"`
 	// Cancelled is the last optimization that the replica had given up before the copy of the segments.
 	Cancelled string `json:"cancelled,omitempty"`
+	// Unproven is true if the replica's WAL may have an entry that has failed. When its server restarts, it can apply more
+	// of that entry, and logs nothing of it.
+	Unproven bool `json:"unproven,omitempty"`
 	// Position is nil if the WAL could not be read.
 	Position *wal.Position `json:"position,omitempty"`
 	// Entries counts those in the log. Without any, its one object is an empty WAL, which the first entries replace.
@@ -68,6 +71,7 @@ func (c Catalog) writeUses(ctx context.Context, contents Contents) (Object, erro
 func (c Catalog) readJSON(ctx context.Context, o Object, identities archive.Identities, document any) error {
 	o.Bytes = min(o.Bytes, maxLarge)
 	var text bytes.Buffer
+	text.Grow(int(max(0, o.Bytes)))
 	if err := c.Read(ctx, &text, o, identities); err != nil {
 		return err
 	}

@@ -174,8 +174,7 @@ func (t *Tail) Archive(to io.Writer) error {
 func (p piece) archive(to io.Writer) error {
 	entries := tar.NewWriter(to)
 	size := headerSize + p.size
-	name := fmt.Sprint(folder, closedPrefix, p.begin.Index)
-	if err := entries.WriteHeader(&tar.Header{Name: name, Size: size, Mode: 0o644, Format: tar.FormatGNU}); err != nil {
+	if err := entries.WriteHeader(closedFile(p.begin.Index, size)); err != nil {
 		return err
 	}
 	content := io.MultiReader(bytes.NewReader(header(p.begin.CRC)), io.NewSectionReader(p.file, p.offset, p.size))

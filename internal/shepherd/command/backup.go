@@ -152,7 +152,7 @@ func (l backupList) Text() string {
 		if b.Caveat() != "" {
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, b.Caveat())
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", b.ID, age(b.RecoveryPoint()), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"), backup.Size(b.Added()))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", b.ID, age(b.RecoveryPoint()), strings.Map(visible, b.Server), b.Collections, b.Points, backup.Size(b.Stored), verified, cmp.Or(strings.Map(visible, b.Cluster), "-"), backup.Size(b.AddedWithLists()))
 	}
 	_ = table.Flush()
 	return text.String() + problems.String()

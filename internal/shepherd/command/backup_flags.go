@@ -77,7 +77,7 @@ func (o *storeFlags) listBackups(ctx context.Context, s *session) (catalog.Backu
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	defer c.Store.Close()
-	return c.List(ctx)
+	return c.Overview(ctx, "")
 }
 
 // backupFlags also say whose backups count.

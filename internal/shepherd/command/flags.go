@@ -80,11 +80,11 @@ func variable(flag string) string {
 	return "SHEPHERD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// duration parses Go's durations, and plain numbers as seconds, as Kubernetes writes them.
+// duration parses Go's durations, days, and plain numbers as seconds, as Kubernetes writes them.
 type duration time.Duration
 
 func (d *duration) Set(text string) error {
-	parsed, err := time.ParseDuration(text)
+	parsed, err := commandline.ParseDuration(text)
 	if err != nil {
 		seconds, notSeconds := strconv.Atoi(text)
 		if notSeconds != nil {

@@ -99,8 +99,12 @@ func (s *scratch) tryWAL(ctx context.Context) error {
 	if _, err := s.archiveWAL(ctx, &log, &position); err != nil {
 		return err
 	}
-	if err := wal.CheckReplay(bytes.NewReader(log.Bytes()), []string{""}); err != nil {
+	claims := wal.NewClaims(nil)
+	if err := claims.Read(bytes.NewReader(log.Bytes())); err != nil {
 		return err
+	}
+	if claims.Partial {
+		return errors.New("it has entries of an unknown kind")
 	}
 	return s.restore(ctx, io.MultiReader(&log, snapshot))
 }

@@ -19,7 +19,7 @@ type BackupMonitor struct {
 	RPO, RTO, VerifyWithin time.Duration
 }
 
-type metrics struct{ objective, failed, progress, count, damaged, newest, verified, points, suspect, bytes, added, restore *prometheus.GaugeVec }
+type metrics struct{ objective, failed, progress, count, damaged, newest, verified, points, suspect, bytes, added, broken, restore *prometheus.GaugeVec }
 
 func newMetrics(registerer prometheus.Registerer) metrics {
 	gauge := Gauges(registerer)
@@ -35,6 +35,7 @@ func newMetrics(registerer prometheus.Registerer) metrics {
 		suspect:   gauge("shepherd_backup_suspect_shards", "Shards of the newest backup that may hold deleted points."),
 		bytes:     gauge("shepherd_backup_stored_bytes", "Size of all complete backups, in which a shared object counts once."),
 		added:     gauge("shepherd_backup_added_bytes", "Bytes that the newest backup has added to the store."),
+		broken:    gauge("shepherd_backup_broken_logs", "Shards whose log did not continue in the newest backup."),
 		restore:   gauge("shepherd_backup_restore_seconds", "How long the verification of the newest verified backup took."),
 	}
 }
@@ -72,7 +73,8 @@ func (g metrics) show(list catalog.Backups) {
 	g.damaged.WithLabelValues().Set(damaged)
 	g.count.WithLabelValues().Set(float64(len(list)))
 	g.bytes.WithLabelValues().Set(float64(list.Stored()))
-	g.added.WithLabelValues().Set(float64(newest.Added()))
+	g.added.WithLabelValues().Set(float64(newest.AddedWithLists()))
+	g.broken.WithLabelValues().Set(float64(newest.BrokenLogs))
 	g.points.WithLabelValues().Set(float64(newest.Points))
 	g.suspect.WithLabelValues().Set(float64(newest.Suspect))
 	g.newest.WithLabelValues().Set(float64(max(0, newest.RecoveryPoint().Unix())))

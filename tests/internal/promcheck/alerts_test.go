@@ -508,6 +508,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_backup_verified_timestamp_seconds", "", "0x300") + tend("shepherd_backup_objective_seconds", `, objective="verify"`, "600x300")},
 		silent: []string{tend("shepherd_backup_verified_timestamp_seconds", "", "0+60x300") + tend("shepherd_backup_objective_seconds", `, objective="verify"`, "600x300"), tend("shepherd_backup_verified_timestamp_seconds", "", "0x300")},
 	},
+	"ShepherdBackupLogBroken": {
+		fires:  []string{tend("shepherd_backup_broken_logs", "", "3x600")},
+		silent: []string{tend("shepherd_backup_broken_logs", "", "0x600"), tend("shepherd_backup_broken_logs", "", "3x60 0x540")},
+	},
 	"ShepherdRestoreTooSlow": {
 		fires:  []string{tend("shepherd_backup_restore_seconds", "", "700x300") + tend("shepherd_backup_objective_seconds", `, objective="rto"`, "600x300")},
 		silent: []string{tend("shepherd_backup_restore_seconds", "", "500x300") + tend("shepherd_backup_objective_seconds", `, objective="rto"`, "600x300"), tend("shepherd_backup_restore_seconds", "", "700x300")},
