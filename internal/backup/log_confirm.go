@@ -35,7 +35,7 @@ func (t task) at(peer *clusterapi.Client) replica {
 func (s source) schema() wal.Schema {
 	schema := wal.Schema{}
 	for name, kinds := range collectionconfig.VectorSchemas(s.Config) {
-		dense := kinds.Child("dense")
+		dense := collectionconfig.DenseVectors(s.Config).Child(name)
 		size, _ := strconv.Atoi(fmt.Sprint(dense["size"])) // a sparse vector has none
 		schema[name] = wal.Shape{Sparse: kinds["sparse"] != nil, Multi: dense["multivector_config"] != nil, Size: size}
 	}

@@ -123,7 +123,7 @@ var findings = map[string]struct {
 	"no selected node": {values: "nodeSelector: {pool: other}", need: "nodes", status: Unmet},
 	"a node that other pods fill": {
 		cluster: "pods: {items: [{spec: {nodeName: a, containers: [{resources: {requests: {cpu: 3200m}}}]}}]}",
-		need:    "nodes", status: Unmet, fitted: "resources: {requests: {cpu: 500m}}",
+		need:    "nodes", status: Unmet, fitted: "{resources: {requests: {cpu: 500m}}, autoscaling: {targetCPUUtilizationPercentage: 560}}",
 	},
 	"a node that the release fills": {
 		cluster: `pods: {items: [{metadata: {namespace: vectors, labels: {app.kubernetes.io/instance: q}},
