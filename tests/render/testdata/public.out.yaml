@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="https://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
                    unless the certificate names localhost: curl --cacert ca.crt --resolve q-qdrant:6333:127.0.0.1 https://q-qdrant:6333
   dashboard        https://localhost:6333/dashboard (with the port-forward above)

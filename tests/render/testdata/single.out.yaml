@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 1 peer, new collections keep 1 copy of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
 

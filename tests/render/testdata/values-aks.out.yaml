@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 3 to 10 peers (autoscaled), new collections keep 2 copies of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
@@ -101,14 +103,14 @@ data:
         default_segment_number: 1
         deleted_threshold: 0.2
         flush_interval_sec: 5
-        indexing_threshold_kb: 2000
+        indexing_threshold_kb: 9000
         max_optimization_threads: 4
         max_segment_size_kb: 1000000
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
         max_search_threads: 8
-        optimizer_cpu_budget: 0
+        optimizer_cpu_budget: -2
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1286,7 +1288,7 @@ spec:
         container: qdrant
         target:
           type: Utilization
-          averageUtilization: 70
+          averageUtilization: 280
   behavior:
     scaleDown:
       policies:
@@ -2399,6 +2401,18 @@ spec:
         for: 1h
         labels:
           severity: warning
+      - alert: ShepherdBackupLogBroken
+        annotations:
+          description: For 2 hours, each backup has had shards whose log did not continue.
+            Their recovery point can be an hour old.
+          runbook: The log of the last backup Job gives the reason for each shard.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupLogBroken.md
+          summary: The logs of backups keep failing to continue
+        expr: max by (namespace, job) (shepherd_backup_broken_logs{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
       - alert: ShepherdRestoreTooSlow
         annotations:
           description: The last verification took {{ $value | humanizeDuration }}, which
@@ -2972,6 +2986,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
@@ -3774,7 +3790,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 829a89b5d024ecd9b135cea74c261ee4fa366265a756bc8df4bf0a06093d66b8
+        checksum/config: 06a15793056ff8dec5d79fa671f95a0a476bb56f534e656af6b0261095369fdd
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

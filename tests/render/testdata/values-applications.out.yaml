@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 3 to 10 peers (autoscaled), new collections keep 2 copies of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
@@ -103,14 +105,14 @@ data:
         default_segment_number: 1
         deleted_threshold: 0.2
         flush_interval_sec: 5
-        indexing_threshold_kb: 2000
+        indexing_threshold_kb: 9000
         max_optimization_threads: 4
         max_segment_size_kb: 1000000
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
         max_search_threads: 8
-        optimizer_cpu_budget: 0
+        optimizer_cpu_budget: -2
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1964,6 +1966,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "1Gi"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
@@ -2945,7 +2949,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5f30424d749265701e9400de6338b7f4a9896e95069e0c20c635958cd06e2a24
+        checksum/config: 48b25007897848a97d9dfd1c3699322d583371aaf43363bfa4d2dde6b748ab35
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

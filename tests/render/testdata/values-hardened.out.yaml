@@ -101,14 +101,14 @@ data:
         default_segment_number: 1
         deleted_threshold: 0.2
         flush_interval_sec: 5
-        indexing_threshold_kb: 2000
+        indexing_threshold_kb: 9000
         max_optimization_threads: 4
         max_segment_size_kb: 1000000
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
         max_search_threads: 8
-        optimizer_cpu_budget: 0
+        optimizer_cpu_budget: -2
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1291,7 +1291,7 @@ spec:
         container: qdrant
         target:
           type: Utilization
-          averageUtilization: 70
+          averageUtilization: 280
   behavior:
     scaleDown:
       policies:
@@ -2680,6 +2680,18 @@ spec:
         for: 1h
         labels:
           severity: warning
+      - alert: ShepherdBackupLogBroken
+        annotations:
+          description: For 2 hours, each backup has had shards whose log did not continue.
+            Their recovery point can be an hour old.
+          runbook: The log of the last backup Job gives the reason for each shard.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupLogBroken.md
+          summary: The logs of backups keep failing to continue
+        expr: max by (namespace, job) (shepherd_backup_broken_logs{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
       - alert: ShepherdRestoreTooSlow
         annotations:
           description: The last verification took {{ $value | humanizeDuration }}, which
@@ -2831,6 +2843,27 @@ data:
             keepalive_time 5m;
         }
     
+        # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
+        # soon after it has turned unready.
+        upstream grpc-searches {
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            keepalive 32;
+            keepalive_requests 100;
+            keepalive_time 1s;
+            keepalive_timeout 4s;
+        }
+        upstream rest-searches {
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            keepalive 32;
+            keepalive_requests 100;
+            keepalive_time 1s;
+            keepalive_timeout 4s;
+        }
+    
         # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
         map $nginx_version $certificate {
             default /tls;
@@ -2930,6 +2963,9 @@ data:
             location = /readiness {
                 proxy_pass https://rest/readyz;
             }
+            location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+                proxy_pass https://rest-searches;
+            }
             # Snapshots have any size, and take their time.
             location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
                 client_max_body_size 0;
@@ -3016,6 +3052,9 @@ data:
             grpc_ssl_trusted_certificate /servers/ca.crt;
             grpc_ssl_server_name on;
             grpc_ssl_name q-qdrant.qdrant-test.svc.cluster.local;
+            location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
+                grpc_pass grpcs://grpc-searches;
+            }
             # Snapshots take their time, as on REST.
             location ~ ^/qdrant\.Snapshots/(Create|List|Delete)$ {
                 grpc_read_timeout 1h;
@@ -3070,7 +3109,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 06d2a4bebc3df46d3f6ed786032bdcd78c8f9461d11b4338d9c38f598c301f36
+        checksum/config: 70766f7f6ddb367d1a8d6fc638cdf97b3a2bc0b1167e95ce8d614238b164dd27
       labels:
         app: qdrant-proxy
         app.kubernetes.io/instance: q
@@ -3273,6 +3312,30 @@ spec:
       app: qdrant-proxy
       app.kubernetes.io/name: qdrant-proxy
       app.kubernetes.io/instance: "q"
+---
+# templates/proxy-searches-service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-searches"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
 # templates/proxy-service.yaml
 # For clients of the proxy in the cluster, and for an Ingress and routes.
@@ -3920,6 +3983,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
@@ -4757,7 +4822,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: c94f821165101a39c7ff9382c7abcf63d5fe70ef86b72209de859ac0aa710df4
+        checksum/config: 2fe04ceb3adb31c532eea84a2fc41e33ba256ab75e95a685719e1370a1c2c9f5
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

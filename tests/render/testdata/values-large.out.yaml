@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 6 to 12 peers (autoscaled), new collections keep 2 copies of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
@@ -113,7 +115,7 @@ data:
       performance:
         async_scorer: false
         max_search_threads: 8
-        optimizer_cpu_budget: 0
+        optimizer_cpu_budget: -2
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1291,7 +1293,7 @@ spec:
         container: qdrant
         target:
           type: Utilization
-          averageUtilization: 70
+          averageUtilization: 280
   behavior:
     scaleDown:
       policies:
@@ -2404,6 +2406,18 @@ spec:
         for: 1h
         labels:
           severity: warning
+      - alert: ShepherdBackupLogBroken
+        annotations:
+          description: For 2 hours, each backup has had shards whose log did not continue.
+            Their recovery point can be an hour old.
+          runbook: The log of the last backup Job gives the reason for each shard.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupLogBroken.md
+          summary: The logs of backups keep failing to continue
+        expr: max by (namespace, job) (shepherd_backup_broken_logs{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2h
+        labels:
+          severity: warning
       - alert: ShepherdRestoreTooSlow
         annotations:
           description: The last verification took {{ $value | humanizeDuration }}, which
@@ -2977,6 +2991,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "6"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "48Gi"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
@@ -3779,7 +3795,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: e94f13586ee8f0b4616f4e583a87143693bc1a9cdde61fe9a87e542fcf9e57f5
+        checksum/config: 33dda0629d4235a4e39364db694d240c86f1745af452f74243b5cc92d9e1df20
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

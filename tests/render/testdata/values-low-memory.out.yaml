@@ -4,8 +4,10 @@ Qdrant 1.19.0 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
 Connect
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
+                                grpc_options={"grpc.lb_policy_name": "round_robin"})
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
 
@@ -92,7 +94,7 @@ data:
         default_segment_number: 1
         deleted_threshold: 0.2
         flush_interval_sec: 5
-        indexing_threshold_kb: 2000
+        indexing_threshold_kb: 9000
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
@@ -724,7 +726,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 11bf2f1b2d91d1c99446f9595ce8a92be6a0a5ec2c04952dd77c3f2e52647ccd
+        checksum/config: 174380954c56eb1028da3917cdaa550e8bbcb459726e250f5633a9008b0e99b3
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

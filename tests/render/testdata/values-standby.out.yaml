@@ -100,14 +100,14 @@ data:
         default_segment_number: 1
         deleted_threshold: 0.2
         flush_interval_sec: 5
-        indexing_threshold_kb: 2000
+        indexing_threshold_kb: 9000
         max_optimization_threads: 4
         max_segment_size_kb: 1000000
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
         max_search_threads: 8
-        optimizer_cpu_budget: 0
+        optimizer_cpu_budget: -2
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1476,7 +1476,7 @@ spec:
         container: qdrant
         target:
           type: Utilization
-          averageUtilization: 70
+          averageUtilization: 280
   behavior:
     scaleDown:
       policies:
@@ -2858,6 +2858,18 @@ spec:
           time() - max by (namespace, job) (shepherd_backup_verified_timestamp_seconds{namespace="qdrant-test", job="q-shepherd"})
             > max by (namespace, job) (shepherd_backup_objective_seconds{namespace="qdrant-test", job="q-shepherd", objective="verify"})
         for: 1h
+        labels:
+          severity: warning
+      - alert: ShepherdBackupLogBroken
+        annotations:
+          description: For 2 hours, each backup has had shards whose log did not continue.
+            Their recovery point can be an hour old.
+          runbook: The log of the last backup Job gives the reason for each shard.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdBackupLogBroken.md
+          summary: The logs of backups keep failing to continue
+        expr: max by (namespace, job) (shepherd_backup_broken_logs{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2h
         labels:
           severity: warning
       - alert: ShepherdRestoreTooSlow
@@ -4964,7 +4976,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 574b59d91ba372b9764779902f43db4a00107abf1391b5e5759d5f55ea705489
+        checksum/config: ebbcf7dac0a2190cbcee962345e57d81033b8054fb6d3cf633f29820856bb14b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
