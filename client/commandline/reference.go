@@ -29,11 +29,14 @@ func reference(to io.Writer, root *cobra.Command) error {
 
 func writeCommands(text *strings.Builder, parent *cobra.Command) {
 	for _, command := range parent.Commands() {
-		if command.Hidden || command.Name() == "help" {
+		if command.Hidden || command.Name() == "help" || command.Name() == "completion" {
 			continue
 		}
 		fmt.Fprintf(text, "\n## `%s`\n\n%s\n\n", command.CommandPath(), fenced(cmp.Or(command.Long, command.Short+".")))
 		fmt.Fprintf(text, "```text\n%s\n```\n", command.UseLine())
+		if command.Example != "" {
+			fmt.Fprintf(text, "\n```bash\n%s\n```\n", unindented(command.Example))
+		}
 		writeFlags(text, command.Flags())
 		writeCommands(text, command)
 	}
@@ -44,10 +47,14 @@ func fenced(text string) string {
 	paragraphs := strings.Split(text, "\n\n")
 	for i, paragraph := range paragraphs {
 		if strings.HasPrefix(paragraph, "  ") {
-			paragraphs[i] = "```text\n" + strings.ReplaceAll(strings.TrimPrefix(paragraph, "  "), "\n  ", "\n") + "\n```"
+			paragraphs[i] = "```text\n" + unindented(paragraph) + "\n```"
 		}
 	}
 	return strings.Join(paragraphs, "\n\n")
+}
+
+func unindented(text string) string {
+	return strings.ReplaceAll(strings.TrimPrefix(text, "  "), "\n  ", "\n")
 }
 
 func writeFlags(text *strings.Builder, set *pflag.FlagSet) {
@@ -56,7 +63,7 @@ func writeFlags(text *strings.Builder, set *pflag.FlagSet) {
 	}
 	text.WriteString("\n| flag | default | meaning |\n| --- | --- | --- |\n")
 	set.VisitAll(func(flag *pflag.Flag) {
-		if flag.Hidden {
+		if flag.Hidden && flag.Annotations[groupAnnotation] == nil {
 			return
 		}
 		kind, usage := pflag.UnquoteUsage(flag)

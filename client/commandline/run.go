@@ -29,12 +29,13 @@ type Streams struct {
 	Out, Err io.Writer
 }
 
-// Root returns a command without flags that lists its sub-commands, of which version is the first.
+// Root returns a command that lists its sub-commands. It has version, --version and completion.
 func Root(name, short, version string) *cobra.Command {
 	root := &cobra.Command{
-		Use:   name,
-		Short: short,
-		Args:  cobra.ArbitraryArgs,
+		Use:     name,
+		Short:   short,
+		Version: version,
+		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return Usage("unknown command %q; `%s --help` lists all commands", args[0], name)
@@ -42,7 +43,8 @@ func Root(name, short, version string) *cobra.Command {
 			return cmd.Help()
 		},
 	}
-	root.CompletionOptions.DisableDefaultCmd = true
+	root.SetVersionTemplate("{{.Version}}\n")
+	groupFlagsInHelp(root)
 	root.AddCommand(referenceCommand(), &cobra.Command{
 		Use: "version", Short: "Print the version", Args: Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

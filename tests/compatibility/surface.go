@@ -26,7 +26,8 @@ func surface(t *testing.T, tree string) []string {
 	require.NoError(t, json.Unmarshal(read(t, tree, "charts/qdrant/values.schema.json"), &values))
 	names := values.paths("value ")
 	for _, main := range existing(tree, "cmd/shepherd", "cmd/vector", "client/cmd/vector") {
-		names = append(names, flags(t, build(t, tree, main), main)...)
+		binary := build(t, tree, main)
+		names = slices.Concat(names, flags(t, binary, main), referencedFlags(t, binary, main))
 	}
 	for _, source := range existing(tree, "Makefile", "charts/qdrant/alerts", "compose", "client", "internal", "pkg") {
 		require.NoError(t, fs.WalkDir(os.DirFS(tree), source, func(file string, entry fs.DirEntry, err error) error {
@@ -82,6 +83,26 @@ var (
 	// A shorthand, a flag, or its variable.
 	flagName = regexp.MustCompile(`(?m)^  (-\w), (--[\w-]+)|^      (--[\w-]+)|\(([A-Z]+_[A-Z0-9_]+)\)`)
 )
+
+var (
+	referencedCommand = regexp.MustCompile("^## `\\w+ (.+)`")
+	referencedFlag    = regexp.MustCompile("^\\| `(--[\\w-]+).*\\(([A-Z]+_[A-Z0-9_]+)\\)")
+)
+
+// referencedFlags finds the flags that the help hides, with their variables, in the reference that a program prints.
+func referencedFlags(t *testing.T, binary, main string) (names []string) {
+	t.Helper()
+	var command string
+	for line := range strings.Lines(run(t, "", binary, "reference")) {
+		if match := referencedCommand.FindStringSubmatch(line); match != nil {
+			command = "command " + main + " " + match[1]
+		}
+		if match := referencedFlag.FindStringSubmatch(line); match != nil {
+			names = append(names, command+" "+match[1], command+" "+match[2])
+		}
+	}
+	return names
+}
 
 // flags asks a command for its flags, and for those of its subcommands.
 func flags(t *testing.T, binary, main string, words ...string) []string {

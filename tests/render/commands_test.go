@@ -1,40 +1,33 @@
 package render
 
 import (
-	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
 )
 
-// variables returns what a sub-command reads from its environment, as its help has it, and which of that it can't do without.
+// variables returns what a sub-command reads from its environment, and which of that it can't do without.
 func variables(t *testing.T, name string) (all, required []string) {
 	t.Helper()
-	var help bytes.Buffer
-	process := command.Process{Env: func(string) string { return "" }, Out: &help, Err: &help}
-	require.Equal(t, commandline.ExitDone, command.Run(t.Context(), "test", []string{name, "--help"}, process), help.String())
-	for line := range strings.Lines(help.String()) {
-		flag := regexp.MustCompile(`^\s+(?:-[a-z], )?--([a-z0-9-]+)`).FindStringSubmatch(line)
-		if flag == nil {
-			continue
-		}
-		variable := "SHEPHERD_" + strings.ToUpper(strings.ReplaceAll(flag[1], "-", "_"))
+	cmd, _, err := command.Root("test", command.Process{}).Find([]string{name})
+	require.NoError(t, err)
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		variable := "SHEPHERD_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
 		all = append(all, variable)
-		if strings.Contains(line, "(required)") {
+		if strings.Contains(flag.Usage, "(required)") {
 			required = append(required, variable)
 		}
-	}
-	require.NotEmpty(t, all, help.String())
+	})
+	require.NotEmpty(t, all, name)
 	return append(all, "SHEPHERD_API_KEY"), required
 }
 

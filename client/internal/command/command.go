@@ -35,7 +35,7 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("vector", "Loads vectors into Qdrant, searches them and looks into collections", version)
 	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand, tuneCommand, sizeCommand, verifyCommand, promoteCommand, rollbackCommand} {
-		root.AddCommand(add(process))
+		root.AddCommand(described(add(process)))
 	}
 	return root
 }

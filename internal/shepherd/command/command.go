@@ -124,6 +124,7 @@ func Root(version string, process Process) *cobra.Command {
 	} else {
 		group(chartGroup, ofChart...)
 	}
+	describe(root)
 	return root
 }
 

@@ -75,7 +75,7 @@ type Invocation struct {
 func ParsePlugin(args []string) (*Invocation, error) {
 	in := &Invocation{}
 	in.parsed = commandline.Of(in.kubectl.flagSet())
-	kubectl, cmd := in.parsed.FlagSet, Root("", Process{})
+	kubectl, cmd := in.parsed.FlagSet, Root("any", Process{})
 	var own []string
 	for len(args) > 0 {
 		if args[0] == "help" && !cmd.HasParent() {
@@ -94,6 +94,7 @@ func ParsePlugin(args []string) (*Invocation, error) {
 		in.Args, args = append(in.Args, args[:max(1, ofCommand)]...), args[max(1, ofCommand):]
 	}
 	cmd.InitDefaultHelpFlag()
+	cmd.InitDefaultVersionFlag()
 	if err := cmp.Or(kubectl.Parse(own), cmd.ParseFlags(in.Args)); err != nil {
 		return nil, commandline.Usage("%w", err)
 	}
@@ -224,6 +225,7 @@ func asPlugin(root *cobra.Command, ofChart []*cobra.Command) {
 		cmd.Hidden = true
 		root.AddCommand(cmd)
 	}
+	root.CompletionOptions.DisableDefaultCmd = true // the shell asks kubectl, and not its plugins
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
 	root.SetUsageTemplate(root.UsageTemplate() + `
 Each command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.
