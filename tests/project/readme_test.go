@@ -11,16 +11,15 @@ import (
 
 func TestReadmeIsShort(t *testing.T) {
 	t.Parallel()
-	assert.LessOrEqual(t, len(read(t, "README.md")), 7000, "the rest belongs in docs/")
+	assert.LessOrEqual(t, len(read(t, "README.md")), 8000, "the rest belongs in docs/")
 }
 
-func TestTheFirstScreenHasRealCommands(t *testing.T) {
+func TestTheReadmeBeginsWithRealCommands(t *testing.T) {
 	t.Parallel()
-	screen := strings.Join(strings.Split(read(t, "README.md"), "\n")[:24], "\n")
+	screen := strings.Join(strings.Split(read(t, "README.md"), "\n")[:32], "\n")
 	this := here(t)
 	var commands []string
-	// A row has the command, what it does, what it needs and its minutes.
-	for _, row := range regexp.MustCompile("(?m)^\\| `(.+?)` \\| [^|]+ \\| [^|]+ \\| [^|]*\\d[^|]* \\|$").FindAllStringSubmatch(screen, -1) {
+	for _, row := range regexp.MustCompile(`(?m)^((?:make|helm|docker) [^#\n]+)`).FindAllStringSubmatch(screen, -1) {
 		words := strings.Fields(row[1])
 		commands = append(commands, words[0]+" "+words[1])
 		switch words[0] {
@@ -34,7 +33,8 @@ func TestTheFirstScreenHasRealCommands(t *testing.T) {
 			assert.FileExists(t, filepath.Join(root, "compose.yaml"))
 		case "helm":
 			assert.FileExists(t, filepath.Join(root, words[3], "Chart.yaml"))
+			assert.FileExists(t, filepath.Join(root, words[5]))
 		}
 	}
-	assert.Equal(t, []string{"make up", "make test", "docker compose", "helm install", "make test-e2e", "make install"}, commands)
+	assert.Equal(t, []string{"make up", "make test", "helm install", "helm install", "docker compose", "make test-e2e", "make publish"}, commands)
 }

@@ -55,7 +55,16 @@ func run(args []string, stderr io.Writer) int {
 		}
 		return 0
 	}
-	if err := errors.Join(generate(*chart, *check), copyExamples(*client, *check), writeForwarders(filepath.Join(*chart, "..", ".."), *check), writeVersions(*chart, *check), writeReferences(filepath.Join(*docs, "reference"), *check)); err != nil {
+	root, reference := filepath.Join(*chart, "..", ".."), filepath.Join(*docs, "reference")
+	err := errors.Join(
+		generate(*chart, *check),
+		copyExamples(*client, *check),
+		writeForwarders(root, *check),
+		writeVersions(*chart, *check),
+		writeReferences(reference, *check),
+		writeMetrics(root, filepath.Join(reference, "metrics.md"), *check),
+	)
+	if err != nil {
 		_, _ = fmt.Fprintf(stderr, "gen: %v\n", err)
 		return 1
 	}

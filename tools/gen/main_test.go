@@ -13,6 +13,7 @@ import (
 func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
 	require.NoError(t, writeReferences(filepath.Join("..", "..", "docs", "reference"), true))
+	require.NoError(t, writeMetrics(filepath.Join("..", ".."), filepath.Join("..", "..", "docs", "reference", "metrics.md"), true))
 	require.NoError(t, generate(filepath.Join("..", "..", "charts", "qdrant"), true))
 	require.NoError(t, copyExamples(filepath.Join("..", "..", "client", "vector"), true))
 }
