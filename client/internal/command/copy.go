@@ -46,6 +46,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.StringVar(&c.tlsFiles.Authorities, "to-ca", "", "file with the certificate authorities of the other cluster; implies --to-tls")
 	f.StringVar(&c.tlsFiles.Certificate, "to-cert", "", "file with a client certificate for the other cluster; implies --to-tls")
 	f.StringVar(&c.tlsFiles.Key, "to-key", "", "file with the private key of --to-cert")
+	f.StringVar(&c.tlsFiles.ServerName, "to-server-name", "", "name in the certificate of the other cluster, if it is not that of --to; implies --to-tls")
 	f.IntVar(&c.shards, "shards", 0, "new collection: number of shards; 0 means that of FROM")
 	f.IntVar(&c.replicas, "replication-factor", 0, "new collection: number of replicas of each shard; 0 means that of FROM")
 	f.StringVar(&c.alias, "alias", "", "alias to point to TO when all documents are there; vector rollback switches it back")
@@ -53,7 +54,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.IntVar(&c.pageSize, "page-size", 500, "number of documents in a request that reads")
 }
 
-var otherTLSFlags = []string{"to-tls", "to-ca", "to-cert", "to-key"}
+var otherTLSFlags = []string{"to-tls", "to-ca", "to-cert", "to-key", "to-server-name"}
 
 // check reads the flags.
 func (c *copying) check(s *settings, from, to string) error {
@@ -71,7 +72,7 @@ func (c *copying) check(s *settings, from, to string) error {
 	case from == to && c.target == "":
 		return commandline.Usage("FROM and TO are the same collection")
 	case c.target == "" && len(s.flags.Given(otherTLSFlags...)) > 0:
-		return commandline.Usage("--to-tls, --to-ca, --to-cert and --to-key are for --to only")
+		return commandline.Usage("--to-server-name, --to-tls, --to-ca, --to-cert and --to-key are for --to only")
 	case (c.tlsFiles.Certificate == "") != (c.tlsFiles.Key == ""):
 		return commandline.Usage("--to-cert and --to-key must be used together")
 	}
@@ -83,7 +84,7 @@ func (c *copying) otherTLS(flags *commandline.Set, first *vector.TLSFiles) *vect
 	switch {
 	case len(flags.Given(otherTLSFlags...)) == 0:
 		return first
-	case c.tls || c.tlsFiles.Authorities != "" || c.tlsFiles.Certificate != "":
+	case c.tls || c.tlsFiles.Authorities != "" || c.tlsFiles.Certificate != "" || c.tlsFiles.ServerName != "":
 		return &c.tlsFiles
 	}
 	return nil

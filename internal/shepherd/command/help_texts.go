@@ -44,7 +44,8 @@ uses your kubeconfig and leaves out keys. Read the archive before you share it.`
 	},
 	"scale": {
 		`Drains the pods that are to leave while they run, and then lowers the number of pods, so no grace period
-limits the drain. tend continues if you interrupt the command. Put the new number into your values afterwards.`,
+limits the drain. tend continues if you interrupt the command. Put the new number into your values afterwards.
+Under a HorizontalPodAutoscaler it refuses: change autoscaling.minReplicas and maxReplicas instead.`,
 		`  kubectl shepherd scale 3
   kubectl shepherd scale --cancel`,
 	},
@@ -59,12 +60,12 @@ recovery.deleteClaims, and asks before it begins.`,
 	},
 	"certificates rotate": {
 		`Issues a new server certificate from shepherd's CA. With --authority it replaces the CA too, and clients must
-load the new one.`,
+load the new one within a week. After a stolen key, use --now.`,
 		`  kubectl shepherd certificates rotate
   kubectl shepherd certificates rotate --authority`,
 	},
 	"apply": {
-		`Creates the collections, indexes and aliases that values declare, and updates the settings that can change. It
+		`Creates the collections, indexes and aliases of a values file, and updates the settings that can change. It
 deletes no collection. In a release, tend does this by itself.`,
 		`  shepherd apply --url http://localhost:6333 --file values.yaml --plan`,
 	},
@@ -110,7 +111,8 @@ copy is.`,
 	},
 	"standby promote": {
 		`Copies the last writes of a primary that no longer takes any, and stops following it. With --force it does
-without the primary, and loses the writes since the last copy.`,
+without the primary, and loses the writes since the last copy.
+Set standby.role=standby on the primary first, and standby.role=primary here afterwards.`,
 		`  kubectl shepherd standby promote`,
 	},
 	"standby rejoin": {
