@@ -2,7 +2,6 @@ package backup
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -184,8 +183,12 @@ func (t *taker) beginLog(ctx context.Context, task task, from candidate, snapsho
 		return snapshot, err
 	}
 	if past.claims.Partial {
-		if status, err := task.status(ctx, from.peer); err != nil || status.Optimizing() {
-			return snapshot, cmp.Or(err, errors.New("it is optimizing after a bulk load or a transfer"))
+		status, err := task.status(ctx, from.peer)
+		if err != nil {
+			return snapshot, err
+		}
+		if status.Optimizing() {
+			return snapshot, errors.New("it is optimizing after a bulk load or a transfer")
 		}
 	}
 	cursor := *snapshot.Cursor

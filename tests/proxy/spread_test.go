@@ -53,13 +53,11 @@ func TestSearchesAreSpread(t *testing.T) {
 		// The sequential client uses one connection of each worker, which takes 100 requests at most.
 		for _, only := range []uint64{0, 1} {
 			searches.ready.Store(&[]*qdrantprocess.Server{servers[only]})
-			elsewhere := 0
+			answers := map[uint64]int{}
 			for range 300 {
-				if answeredBy() != only {
-					elsewhere++
-				}
+				answers[answeredBy()]++
 			}
-			assert.LessOrEqual(t, elsewhere, 200, api)
+			assert.GreaterOrEqual(t, answers[only], 100, api)
 			assert.Equal(t, only, answeredBy(), api)
 		}
 	}

@@ -231,7 +231,9 @@ func TestHybridSearchTenantsAndLargePoints(t *testing.T) {
 
 func TestTheOtherClusterHasItsOwnTLS(t *testing.T) {
 	first := &vector.TLSFiles{Authorities: "first"}
-	for line, want := range map[string]*vector.TLSFiles{"": first, "--to-tls=false": nil, "--to-tls": {}, "--to-ca other": {Authorities: "other"}} {
+	for line, want := range map[string]*vector.TLSFiles{
+		"": first, "--to-tls=false": nil, "--to-tls": {}, "--to-ca other": {Authorities: "other"}, "--to-server-name q": {ServerName: "q"},
+	} {
 		c, flags := &copying{}, commandline.Of(pflag.NewFlagSet("copy", pflag.ContinueOnError))
 		c.define(flags)
 		require.NoError(t, flags.Parse(strings.Fields(line)))

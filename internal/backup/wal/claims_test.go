@@ -71,7 +71,8 @@ func TestClaims(t *testing.T) {
 			shown[id] = id.Num > 0 || !c.lacksZero
 		}
 		claims.Excuse(claimsOf(t, c.later...))
-		if err := claims.Check(shown, false); c.want == "" {
+		err := claims.Check(shown, false)
+		if c.want == "" {
 			assert.NoError(t, err, name)
 		} else {
 			assert.ErrorContains(t, err, c.want, name)

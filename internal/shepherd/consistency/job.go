@@ -116,13 +116,9 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	case repairs && (r.points > 0 || unchecked):
 		t.Stage, t.Error = plan.Stale, ""
 		return s
-	// The original would recover from that replica after its restart.
-	case r.points > 0 && t.onlyFromSource() && s.isTemporary(t.Shard, t.From, t.To):
-		*t = restartMove(p, t.Shard, t.From, t.To, plan.Failed)
-		return s
-	// A recorded difference would hold up every drain.
-	case r.points > 0 && s.isMereSearchCopy(p, *t):
-		t.Stage, t.Why = plan.Failed, plan.WhySearch
+	}
+	if failed, is := s.givenUp(p, *t); is && r.points > 0 {
+		*t = failed
 		return s
 	}
 	s = s.withDifference(p, j, r.points, t.Method != "")
@@ -132,6 +128,21 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	}
 	s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	return s
+}
+
+// givenUp returns the failed transfer of a replica that is dropped if it differs from its source, instead of reported.
+func (s State) givenUp(p topology.ClusterState, t Transfer) (Transfer, bool) {
+	switch {
+	// The original would recover from that replica after its restart.
+	case t.onlyFromSource() && s.isTemporary(t.Shard, t.From, t.To):
+		return restartMove(p, t.Shard, t.From, t.To, plan.Failed), true
+	// A recorded difference would hold up every drain.
+	case s.isMereSearchCopy(p, t):
+		t.Stage, t.Why = plan.Failed, plan.WhySearch
+		return t, true
+	default:
+		return t, false
+	}
 }
 
 // withDifference records how many points a job has found to differ. It changes the Differences of s in place. The difference of a

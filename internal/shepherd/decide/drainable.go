@@ -99,16 +99,18 @@ func drainTimes(p topology.ClusterState, searchReplicas plan.SearchReplicas, spe
 	for _, r := range searchReplicas {
 		onlyDropped[r] = true
 	}
+	toCopy := func(name plan.ShardName, r topology.Replica) int64 {
+		if onlyDropped[plan.SearchReplica{Shard: name, Peer: r.Peer}] {
+			return 0
+		}
+		return max(0, r.Bytes)
+	}
 	times := map[clusterapi.PeerID]time.Duration{}
 	for _, c := range p.Collections {
 		for _, s := range c.Shards {
 			name := plan.ShardName{Collection: c.Name, Shard: s.ID}
 			for _, r := range s.Replicas {
-				bytes := max(0, r.Bytes)
-				if onlyDropped[plan.SearchReplica{Shard: name, Peer: r.Peer}] {
-					bytes = 0
-				}
-				times[r.Peer] += TransferTime(bytes, speed)
+				times[r.Peer] += TransferTime(toCopy(name, r), speed)
 			}
 		}
 	}
