@@ -47,12 +47,12 @@ autoscaling:
 	least, most int32 = 3, 10
 )
 
-// What a pod of values-prod can use: it asks for one processor and 16Gi, and the target is 70 percent of the first. A server that reads its
+// What a pod of values-prod can use: it asks for one processor and 16Gi, and the target is 280 percent of the first. A server that reads its
 // files has all of its memory full of them.
 var (
-	busy   = server("2", "1Gi")
+	busy   = server("8", "1Gi")
 	calm   = server("100m", "1Gi")
-	even   = server("700m", "1Gi")
+	even   = server("2800m", "1Gi")
 	cached = server("100m", "16Gi")
 )
 
@@ -78,7 +78,7 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 				used["shepherd"] = busy(pod)["qdrant"]
 				return used
 			})
-			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 70))
+			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 280))
 		}},
 		{"a_full_page_cache_does_not_make_it_grow", func(t *testing.T) {
 			d.use(t, cached)
@@ -110,8 +110,8 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 		}},
 		{"figures_of_a_few_pods_change_nothing", func(t *testing.T) {
 			now := replicas(record)
-			d.use(t, ofOrdinalsBelow(2, server("1400m", "1Gi")))
-			d.awaitAutoscaler(t, "the load of two pods alone is not enough", unmoved(now, 140))
+			d.use(t, ofOrdinalsBelow(2, server("5600m", "1Gi")))
+			d.awaitAutoscaler(t, "the load of two pods alone is not enough", unmoved(now, 560))
 			d.use(t, ofOrdinalsBelow(2, calm))
 			d.awaitAutoscaler(t, "nor is their calm", unmoved(now, 10))
 			assert.Equal(t, now, replicas(record))
@@ -206,7 +206,7 @@ func requireDefaults(t *testing.T, spec autoscalingv2.HorizontalPodAutoscalerSpe
 	require.Equal(t, autoscalingv2.HorizontalPodAutoscalerSpec{
 		ScaleTargetRef: autoscalingv2.CrossVersionObjectReference{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "q-qdrant"},
 		MinReplicas:    ptr.To(least), MaxReplicas: most,
-		Metrics:  []autoscalingv2.MetricSpec{percent(corev1.ResourceCPU, 70)},
+		Metrics:  []autoscalingv2.MetricSpec{percent(corev1.ResourceCPU, 280)},
 		Behavior: &autoscalingv2.HorizontalPodAutoscalerBehavior{ScaleUp: slowly(120, 300), ScaleDown: slowly(1800, 900)},
 	}, spec)
 }
