@@ -1,4 +1,4 @@
-// Package quickstart reads docs/quick-start.md and the output that README.md shows, for the tests that run them.
+// Package quickstart reads docs/quick-start.md, for the tests that run it.
 package quickstart
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 )
 
-// QuickStart is what the pages tell a newcomer to run, and what they show.
+// QuickStart is what the page tells a newcomer to run, and what it shows.
 type QuickStart struct {
 	// Up starts a cluster, Access sets variables for it, Forward leads to its gRPC port where there is Docker, and
 	// Vectors loads and queries a file.
@@ -20,13 +20,9 @@ type QuickStart struct {
 	Workload, Hits []string
 }
 
-// Read reads both pages.
+// Read reads the page.
 func Read() (QuickStart, error) {
 	root, err := repository.Root()
-	if err != nil {
-		return QuickStart{}, err
-	}
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
 	if err != nil {
 		return QuickStart{}, err
 	}
@@ -34,7 +30,7 @@ func Read() (QuickStart, error) {
 	if err != nil {
 		return QuickStart{}, err
 	}
-	commands, shown := blocks(string(page), "bash"), blocks(string(readme)+string(page), "text")
+	commands, shown := blocks(string(page), "bash"), blocks(string(page), "text")
 	forward := regexp.MustCompile("`(kubectl [^`]*port-forward[^`]*&)`").FindStringSubmatch(string(page))
 	if len(commands) != 3 || len(shown) != 2 || forward == nil {
 		return QuickStart{}, fmt.Errorf("the quick start has %d blocks of commands, %d of output, and port-forward %q", len(commands), len(shown), forward)
