@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"runtime"
 	"runtime/debug"
@@ -75,7 +76,10 @@ func longHistory(b *testing.B, shards, minutes, days int) Catalog {
 	}
 	for _, m := range backups[daily:] {
 		m.Uses = cmp.Or(m.Uses, backups[len(backups)-1].Uses)
-		require.NoError(b, c.putSigned(b.Context(), c.file(manifests, m.ID), m))
+		signed, err := c.Keys.sign(m)
+		require.NoError(b, err)
+		bucket.Objects[c.file(manifests, m.ID)], err = json.Marshal(signed)
+		require.NoError(b, err)
 	}
 	return c
 }
