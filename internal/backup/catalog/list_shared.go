@@ -97,23 +97,19 @@ func (c *sharedCheck) seemsIntact(previous, b Backup) bool {
 }
 
 func (c *sharedCheck) readObjects(ctx context.Context, b *Backup) error {
-	u, err := c.readUses(ctx, b.Manifest)
-	if Lost(err) {
-		b.Missing = true
-		return nil
-	}
-	if err != nil {
-		return c.namePolicy(err)
-	}
 	c.objects.judge(b, []Object{b.Contents})
-	for _, s := range u.Snapshots {
+	err := c.eachUsed(ctx, b.Manifest, func(s Snapshot) {
 		objects := s.Objects()
 		c.objects.judge(b, objects)
 		for _, o := range objects {
 			b.counted += c.countedElsewhere(b.ID, o)
 		}
+	})
+	if Lost(err) {
+		b.Missing = true
+		return nil
 	}
-	return nil
+	return c.namePolicy(err)
 }
 
 // countedElsewhere returns the size of an object if its owner counts it, or an earlier backup has.

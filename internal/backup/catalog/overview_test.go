@@ -81,6 +81,7 @@ func longHistory(b *testing.B, shards, minutes, days int) Catalog {
 		bucket.Objects[c.file(manifests, m.ID)], err = json.Marshal(signed)
 		require.NoError(b, err)
 	}
+	bucket.Sorted = bucket.Keys("")
 	return c
 }
 

@@ -9,6 +9,9 @@ import (
 	"io"
 	"time"
 
+	jsonv2 "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
@@ -71,7 +74,6 @@ func (c Catalog) writeUses(ctx context.Context, contents Contents) (Object, erro
 func (c Catalog) readJSON(ctx context.Context, o Object, identities archive.Identities, document any) error {
 	o.Bytes = min(o.Bytes, maxLarge)
 	var text bytes.Buffer
-	text.Grow(int(max(0, o.Bytes)))
 	if err := c.Read(ctx, &text, o, identities); err != nil {
 		return err
 	}
@@ -82,11 +84,46 @@ func (c Catalog) readJSON(ctx context.Context, o Object, identities archive.Iden
 }
 
 func (c Catalog) readUses(ctx context.Context, m Manifest) (u Uses, err error) {
-	if m.Uses.Key == "" {
-		return u, archive.Damaged("the manifest of backup %s does not name its objects", m.ID)
-	}
-	err = c.readJSON(ctx, m.Uses, nil, &u)
+	err = c.eachUsed(ctx, m, func(s Snapshot) { u.Snapshots = append(u.Snapshots, s) })
 	return u, err
+}
+
+// eachUsed decodes one snapshot at a time. They can be trusted only if it returns nil, because the hash comes last.
+func (c Catalog) eachUsed(ctx context.Context, m Manifest, each func(Snapshot)) error {
+	if m.Uses.Key == "" {
+		return archive.Damaged("the manifest of backup %s does not name its objects", m.ID)
+	}
+	m.Uses.Bytes = min(m.Uses.Bytes, maxLarge)
+	stream, download := io.Pipe()
+	go func() { _ = download.CloseWithError(c.Read(ctx, download, m.Uses, nil)) }()
+	document := struct {
+		Snapshots snapshotStream `json:"snapshots"`
+	}{snapshotStream{each}}
+	invalid := jsonv2.UnmarshalRead(stream, &document)
+	if _, err := io.Copy(io.Discard, stream); err != nil {
+		return err
+	}
+	if invalid != nil {
+		return fmt.Errorf("reading %s: %w", m.Uses.Key, invalid)
+	}
+	return nil
+}
+
+type snapshotStream struct{ each func(Snapshot) }
+
+func (s snapshotStream) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	if opening, err := d.ReadToken(); err != nil || opening.Kind() == 'n' {
+		return err
+	}
+	for d.PeekKind() != ']' {
+		var one Snapshot
+		if err := jsonv2.UnmarshalDecode(d, &one); err != nil {
+			return err
+		}
+		s.each(one)
+	}
+	_, err := d.ReadToken()
+	return err
 }
 
 // readWithUses returns the manifest of an incremental backup, and what it uses.

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,6 +36,8 @@ type Bucket struct {
 	Skew time.Duration
 	// Lock is how long from now the retention of every object lasts; 0 means none. It is only reported, and prevents no delete.
 	Lock time.Duration
+	// Sorted has all keys of a large bucket that no longer changes. Its objects are then listed in pages.
+	Sorted []string
 
 	mu sync.Mutex
 }
@@ -79,7 +82,7 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return "<Upload><Key>" + key + "</Key><UploadId>1</UploadId></Upload>"
 		})
 	case key == "":
-		b.list(w, query.Get("prefix"), query.Get("delimiter") != "", query.Has("versions"))
+		b.list(w, query)
 	case query.Has("uploadId"):
 		b.Uploads = slices.DeleteFunc(b.Uploads, func(upload string) bool { return upload == key })
 		w.WriteHeader(http.StatusNoContent)
@@ -111,10 +114,15 @@ func refuse(w http.ResponseWriter, status int, code string) {
 	_, _ = fmt.Fprintf(w, "<Error><Code>%s</Code><Message>no</Message></Error>", code)
 }
 
-func (b *Bucket) list(w io.Writer, prefix string, folders, versions bool) {
+func (b *Bucket) list(w io.Writer, query url.Values) {
+	prefix, folders := query.Get("prefix"), query.Get("delimiter") != ""
+	if b.Sorted != nil && !folders {
+		b.page(w, prefix, query.Get("continuation-token"))
+		return
+	}
 	root, element := "ListBucketResult", "Contents"
 	keys := slices.Sorted(maps.Keys(b.Objects))
-	if versions {
+	if query.Has("versions") {
 		root, element = "ListVersionsResult", "Version"
 		keys = append(keys, b.Hidden...)
 	}
@@ -129,6 +137,19 @@ func (b *Bucket) list(w io.Writer, prefix string, folders, versions bool) {
 		default:
 			return fmt.Sprintf("<%s><Key>%s</Key><Size>%d</Size></%[1]s>", element, key, len(b.Objects[key]))
 		}
+	})
+}
+
+func (b *Bucket) page(w io.Writer, prefix, token string) {
+	const size = 1000
+	first, _ := slices.BinarySearch(b.Sorted, max(prefix, token))
+	end, _ := slices.BinarySearch(b.Sorted, prefix+"\xff")
+	keys := b.Sorted[first:min(end, first+size+1)]
+	writeList(w, "ListBucketResult", keys, func(key string) string {
+		if len(keys) > size && key == keys[size] {
+			return "<IsTruncated>true</IsTruncated><NextContinuationToken>" + key + "</NextContinuationToken>"
+		}
+		return fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size></Contents>", key, len(b.Objects[key]))
 	})
 }
 
