@@ -53,8 +53,6 @@ type deployment struct {
 	grpc []string
 	// blockTargets are URLs that lead to any ready pod. With them, the ledgers also send large updates.
 	blockTargets []string
-	// blockRate is the number of those updates a second; 0 means one.
-	blockRate float64
 	// tls is how to talk to the servers; nil without tls.mode.
 	tls *tls.Config
 }

@@ -64,7 +64,6 @@ func (d *deployment) beginLedgerIn(t *testing.T, config ledger.Config, factor in
 	t.Helper()
 	config.Targets, config.APIKey, config.TLS = d.grpc, d.keys["api-key"], d.tls
 	config.BlockTargets = d.blockTargets
-	config.BlockRate = d.blockRate
 	l, err := ledger.Start(t.Context(), config)
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Stop() })

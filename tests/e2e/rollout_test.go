@@ -33,8 +33,6 @@ func TestShepherdRollouts(t *testing.T) {
 	requireImages(t, c, images.QdrantRoot)
 	d := installShepherd(t, c)
 	d.sendLargeUpdates(t)
-	// A pod that returns has to apply all updates that it has missed, and writes to its shards can wait for that.
-	d.blockRate = byRun(0.2, 1)
 
 	t.Run("first_install_without_a_restart", func(t *testing.T) {
 		for _, pod := range d.Pods(t) {
