@@ -112,8 +112,9 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 			now := replicas(record)
 			d.use(t, ofOrdinalsBelow(2, server("5600m", "1Gi")))
 			d.awaitAutoscaler(t, "the load of two pods alone is not enough", unmoved(now, 560))
-			d.use(t, ofOrdinalsBelow(2, calm))
-			d.awaitAutoscaler(t, "nor is their calm", unmoved(now, 10))
+			// Pods without figures count as using the target. At two cores, all pods together would make it shrink.
+			d.use(t, ofOrdinalsBelow(2, server("2", "1Gi")))
+			d.awaitAutoscaler(t, "nor is their lower load", unmoved(now, 200))
 			assert.Equal(t, now, replicas(record))
 		}},
 		{"it_grows_to_ten_and_no_further", func(t *testing.T) {
