@@ -191,6 +191,9 @@ func TestUpgradeFromBeforeShepherd(t *testing.T) {
 		if collection, ok := values["collection"].(map[string]any); ok {
 			delete(collection, "vectorsMemory")
 		}
+		if autoscaling, ok := values["autoscaling"].(map[string]any); ok {
+			delete(autoscaling, "searchReplicas")
+		}
 		delete(values["persistence"].(map[string]any), "growth")
 		require.NoError(t, d.install(t, old, values))
 		d.awaitReady(t, s.replicas)
