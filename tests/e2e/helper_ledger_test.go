@@ -43,6 +43,26 @@ func (d *deployment) beginLedger(t *testing.T, factor int) *disruption {
 // beginLedgerOf is beginLedger with so many copies that must have a write before it is acknowledged.
 func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disruption {
 	t.Helper()
+	name := d.createLedgerCollection(t, factor, consistency)
+	return d.beginLedgerIn(t, ledger.Config{Collection: name}, factor)
+}
+
+// beginSlowLedger is beginLedger at a fifth of its rates, for a pod that stays away for minutes. The source of a WAL
+// delta blocks writes until the receiver has applied the last 10,000 operations, so the stall grows with the missed
+// writes. At the full rates, only a fast host keeps it within the ledger's retries.
+func (d *deployment) beginSlowLedger(t *testing.T, factor int) *disruption {
+	t.Helper()
+	config := ledger.Config{Collection: d.createLedgerCollection(t, factor, 1)}
+	if !full() {
+		config.Rate = 2
+		config.BlockRate = 0.2
+	}
+	return d.beginLedgerIn(t, config, factor)
+}
+
+// createLedgerCollection creates the collection of a test's ledger, and returns its name.
+func (d *deployment) createLedgerCollection(t *testing.T, factor, consistency int) string {
+	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
 	request := ledger.Collection(name, ledgerShards(factor), uint32(factor), uint32(consistency))
 	if len(d.blockTargets) > 0 && !full() {
@@ -56,7 +76,7 @@ func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disru
 	}
 	createCollection(t, d.connect(t, d.keys["api-key"]), request)
 	d.awaitActive(t, name, factor)
-	return d.beginLedgerIn(t, ledger.Config{Collection: name}, factor)
+	return name
 }
 
 // beginLedgerIn starts to write and read an existing collection.

@@ -63,7 +63,7 @@ func TestShepherdRollouts(t *testing.T) {
 
 	// Pod 0 can't come back, and an upgrade wants to replace pod 2: Kubernetes lets it go, the stop gate does not.
 	t.Run("held_back_while_another_pod_is_away", func(t *testing.T) {
-		s := l.beginScene(t)
+		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2))
 		away, next := d.Pods(t)[0], d.Pods(t)[2]
 		step(t, away.Name+" can't come back", func() { d.keepAway(t, away) })
 		step(t, "an upgrade deletes "+next.Name+", and it is held", func() {
