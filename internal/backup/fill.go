@@ -56,7 +56,7 @@ func (j Job) fillPatiently(ctx context.Context, p Plan, s catalog.Shard, at repl
 	})
 }
 
-// fillShard sends a snapshot to all replicas of a shard at once, so that no transfers are needed afterwards. It returns
+// fillShard restores a snapshot on all replicas of a shard, so that no transfers are needed afterwards. It returns
 // one of the replicas.
 func (j Job) fillShard(ctx context.Context, p Plan, s catalog.Shard, at replica) (replica, error) {
 	before, err := j.Cluster.Replicas(ctx, at.collection, at.shard)

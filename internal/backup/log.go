@@ -90,17 +90,21 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 	case peer == nil:
 		return fmt.Errorf("its replica on peer %s is not Active, or does not answer", cursor.Peer)
 	}
-	before := cursor.Server.Started
-	cursor.Server, err = task.checkRestart(ctx, replicas, cursor)
+	server, err := task.checkRestart(ctx, replicas, cursor)
 	if err != nil {
 		return err
+	}
+	restarted := !server.Started.Equal(cursor.Server.Started)
+	// Otherwise the next run sees the restart again, and compares the replica that is away now.
+	if replicas.Settled {
+		cursor.Server = server
 	}
 	snapshot.Cursor = &cursor
 	snapshot, err = t.extend(ctx, task, peer, snapshot)
 	if err != nil {
 		return err
 	}
-	if snapshot.Cursor.Unproven && !cursor.Server.Started.Equal(before) {
+	if snapshot.Cursor.Unproven && restarted {
 		return clusterclient.Refuse("%w: its server has restarted, and may have replayed a write that had failed", wal.ErrDisagrees)
 	}
 	snapshot.Ended = time.Now().UTC()
@@ -109,7 +113,7 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 }
 
 // checkRestart compares the replicas if the followed server has restarted: after a power loss, it can lack the end of its
-// WAL and still be Active. It returns the process up to which that is ruled out.
+// WAL and still be Active. It returns the process that runs now.
 func (t task) checkRestart(ctx context.Context, replicas clusterclient.Replicas, cursor catalog.Cursor) (clusterapi.Process, error) {
 	bounded, cancel := context.WithTimeout(ctx, clusterclient.ChangeTimeout)
 	defer cancel()
@@ -133,9 +137,6 @@ func (t task) checkRestart(ctx context.Context, replicas clusterclient.Replicas,
 		return server, err
 	case len(differing) > 0:
 		return server, clusterclient.Refusal(errDifferAfterRestart)
-	case !replicas.Settled && !cursor.Unproven:
-		// The next run compares the replica that is away now.
-		return cursor.Server, nil
 	default:
 		return server, nil
 	}
