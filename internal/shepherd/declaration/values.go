@@ -91,6 +91,7 @@ func checkNames(node *syntax.Node, path string) error {
 }
 
 func checkEntries(mapping *syntax.Node, path string) error {
+	seen := map[string]bool{}
 	for i := 0; i < len(mapping.Content); i += 2 {
 		key, value := mapping.Content[i], mapping.Content[i+1]
 		if key.Kind == syntax.AliasNode {
@@ -100,6 +101,11 @@ func checkEntries(mapping *syntax.Node, path string) error {
 		if key.Tag == "!!merge" {
 			below = path
 		}
+		declares := aboveDeclarations.MatchString(below) || inDeclarations.MatchString(below)
+		if declares && seen[key.Value] && key.Tag != "!!merge" {
+			return fmt.Errorf("line %d: %s is there twice, and YAML drops the first; merge them", key.Line, below[1:])
+		}
+		seen[key.Value] = true
 		if read := readName(key); read != key.Value && inDeclarations.MatchString(path) {
 			return fmt.Errorf("line %d: %s: YAML reads this name as %s; write %q", key.Line, below[1:], read, key.Value)
 		}

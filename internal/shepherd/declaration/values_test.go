@@ -34,6 +34,7 @@ func TestFilesAreMergedAsByHelm(t *testing.T) {
 func TestANameIsTakenAsWrittenOrRefused(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
+		"collections: {a: {}}\ncollections: {b: {}}":           "line 2: collections is there twice",
 		"collections: {no: {}}":                                `line 1: collections.no: YAML reads this name as false; write "no"`,
 		"collections: {007: {}}":                               "as 7;",
 		"collections: {1.10: {}}":                              "as 1.1;",
