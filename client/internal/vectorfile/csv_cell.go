@@ -174,6 +174,10 @@ func (c cell) as(t Type, changed func(string)) (any, bool) {
 	case JSON:
 		return c.container()
 	}
+	if c.column.kinds.has(missingCells) && kindOf(c.text, 0) == missingCells {
+		changed(c.text + " is loaded as a missing value")
+		return nil, true
+	}
 	if c.column.kinds.has(zeroCells|preciseCells) && kindOf(c.text, 0).has(zeroCells|preciseCells) {
 		if c.column.origin == FromPoints {
 			return nil, false

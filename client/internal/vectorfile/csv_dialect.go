@@ -51,7 +51,7 @@ func findHeader(head []byte, o Options) (csvHeader, error) {
 	for at.offset < len(head) && at.lines <= maxTitleLines {
 		rest := head[at.offset:]
 		length, line, _ := (&splitter{unquoted: true}).split(rest, true)
-		if length == 0 || vectorStart.Match(line) {
+		if length == 0 || beginsRowWithVector(line, rest) {
 			break
 		}
 		if matrix, is := asMatrix(at, string(line)); is && search.width == 0 {
@@ -106,6 +106,17 @@ func (s *headerSearch) consider(at csvHeader, rest []byte) {
 			s.width = width
 		}
 	}
+}
+
+// beginsRowWithVector also looks behind the line, because a quoted cell before the vector can have line breaks.
+func beginsRowWithVector(line, rest []byte) bool {
+	if vectorStart.Match(line) {
+		return true
+	}
+	return slices.ContainsFunc([]byte(",;\t|"), func(delimiter byte) bool {
+		_, row, err := (&splitter{delimiter: delimiter}).split(rest, true)
+		return err == nil && vectorStart.Match(row)
+	})
 }
 
 var vectorStart = regexp.MustCompile(`(^|[,;\t|])\s*"?[\[{(]\s*(np\.|-?\.?\d)`)

@@ -20,6 +20,7 @@ const (
 	commaCells                // 1,5
 	commaGroupCells           // 1,234, where the comma may separate thousands
 	nanCells
+	missingCells // NULL and n/a, which are text unless the column has numbers
 	booleanCells
 	letterCells    // t and f
 	containerCells // lists and objects
@@ -51,6 +52,8 @@ func kindOf(text string, delimiter byte) cellKinds {
 		return letterCells
 	case "NaN", "nan", "inf", "-inf", "Infinity", "-Infinity":
 		return nanCells
+	case "NULL", "null", "None", "NA", "N/A", "n/a", "#N/A":
+		return missingCells
 	}
 	switch {
 	case isBracketed(text):
@@ -137,9 +140,10 @@ func (k cellKinds) has(kinds cellKinds) bool { return k&kinds != 0 }
 
 // guess returns the type that holds all cells, and the reason if that is text although they look like something else.
 func (k cellKinds) guess(postgres bool) (t Type, reason string) {
-	if k == 0 || k.has(textCells) || k.only(containerCells) && k.has(containerCells) {
+	if k.isText() {
 		return Text, ""
 	}
+	k &^= missingCells
 	if loss := k.lossAsNumbers(); loss != "" {
 		return Text, loss
 	}
@@ -158,6 +162,12 @@ func (k cellKinds) guess(postgres bool) (t Type, reason string) {
 		return Text, "t and f without a sign of PostgreSQL"
 	}
 	return Text, "cells of different types"
+}
+
+func (k cellKinds) isText() bool {
+	onlyContainers := k.only(containerCells) && k.has(containerCells)
+	hasWords := k.has(textCells) || k.has(missingCells) && !k.has(numberCells)
+	return k == 0 || hasWords || onlyContainers
 }
 
 // lossAsNumbers returns what the cells would lose as numbers, or "".

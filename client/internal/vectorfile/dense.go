@@ -120,6 +120,9 @@ func parseVector(raw []byte) ([]float32, error) {
 		var item []byte
 		item, list, more = bytes.Cut(list, []byte{','})
 		item = bytes.TrimSpace(item)
+		if item[0] == '[' {
+			return nil, errors.New("the vector is a list of lists; remove the outer brackets, or load multi-vectors with --format points")
+		}
 		// Valid JSON begins a number like this; what ParseFloat takes besides (0x, inf, underscores) is not valid JSON.
 		if !isNumberStart(item[0]) {
 			return nil, fmt.Errorf("number %d of the vector is %s", len(v), clip(item))

@@ -47,7 +47,7 @@ type Options struct {
 	OptionalVector bool
 	// Tolerant opens a file although some rows are bad. Rows reports them either way.
 	Tolerant bool
-	// Types has the types of columns of CSV and of partitions. The others are guessed.
+	// Types has the types of columns of CSV and of partitions. The others are guessed. JSON holds in every format.
 	Types map[string]Type
 	// Dialect is how CSV is written. The zero value detects it.
 	Dialect Dialect

@@ -236,7 +236,7 @@ func TestWhatIsRefused(t *testing.T) {
 		"lines: empty":              {line(`{"id":1,"vector":[ ]}`), Options{}, "row 0: the vector is empty"},
 		"lines: null in vector":     {line(`{"id":1,"vector":[1,null]}`), Options{}, "vector: number 1 of the vector is null"},
 		"lines: text in vector":     {line(`{"id":1,"vector":[1,"2"]}`), Options{}, `vector: number 1 of the vector is "2"`},
-		"lines: nested vector":      {line(`{"id":1,"vector":[[1,2]]}`), Options{}, `vector: number 0 of the vector is [1`},
+		"lines: nested vector":      {line(`{"id":1,"vector":[[1,2]]}`), Options{}, `vector: the vector is a list of lists; remove the outer brackets`},
 		"lines: vector is a word":   {line(`{"id":1,"vector":"x"}`), Options{}, "vector: it is not a list of numbers"},
 		"lines: large number":       {line(`{"id":1,"vector":[1e39]}`), Options{}, "vector: number 0 of the vector: 1e39 is too large for a 32-bit number"},
 		"lines: large integer":      {line(`{"id":1,"vector":[1],"n":{"m":[9223372036854775808]}}`), Options{}, "n: 9223372036854775808 does not fit into a signed 64-bit integer"},

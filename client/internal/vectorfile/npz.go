@@ -138,6 +138,19 @@ func (c npzColumn) decoder() (int, func([]byte) any) {
 	}
 }
 
+// exactNumbers reads the row of a matrix that becomes payload, which must not be rounded to 32 bits.
+func (c npzColumn) exactNumbers(row []byte) any {
+	kind := strings.Trim(c.descr, "<>|=0123456789")
+	var list []any
+	for number := range slices.Chunk(slices.Clone(row), len(row)/int(c.shape[1])) {
+		if strings.HasPrefix(c.descr, ">") {
+			slices.Reverse(number)
+		}
+		list = append(list, scalarOf(kind, number))
+	}
+	return list
+}
+
 // scalarOf reads a little-endian number of the kind i, u or f.
 func scalarOf(kind string, b []byte) any {
 	var padded [8]byte
@@ -168,6 +181,9 @@ func (f *npzFile) records(row int64, l *layout) (records, error) {
 			continue
 		}
 		size, decode := column.decoder()
+		if f.names[i] != l.vector && len(column.shape) == 2 && size > 0 {
+			decode = column.exactNumbers
+		}
 		left -= arrayCost + textCost*int64(size)
 		if left < 0 {
 			c.close()

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 )
 
 // rowCursor makes rows of records.
@@ -167,6 +169,10 @@ func (c *rowCursor) readPayload(row *Row, f field) error {
 	if err != nil {
 		return fmt.Errorf("%w; --payload names the columns to load", err)
 	}
+	_, isCell := f.value.(cell) // its column has applied the type
+	if text, isText := value.(string); isText && !isCell && c.options.Types[f.name] == JSON {
+		return readJSONText(row, f.name, text)
+	}
 	if isJSON && repeatsKey(raw, value) {
 		c.options.Note("column %s: an object has a key twice, and its last value is loaded", f.name)
 	}
@@ -174,4 +180,19 @@ func (c *rowCursor) readPayload(row *Row, f field) error {
 		row.payload()[f.name] = value
 	}
 	return nil
+}
+
+// readJSONText reads a field that a format with types holds as JSON in a text.
+func readJSONText(row *Row, name, text string) error {
+	if strings.TrimSpace(text) == "" {
+		return nil
+	}
+	if !json.Valid([]byte(text)) {
+		return fmt.Errorf("%.40q is not JSON; repair it, or remove --type %s:json", text, name)
+	}
+	value, err := jsonvalue.Parse([]byte(text))
+	if err == nil {
+		row.payload()[name] = value
+	}
+	return err
 }
