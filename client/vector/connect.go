@@ -102,6 +102,9 @@ type Config struct {
 	SlowCall time.Duration
 	// Logger receives warnings and information that are not errors. nil means slog.Default().
 	Logger *slog.Logger
+	// ReadOldServer also accepts a server from version 1.7 on, to move its data to a newer one. Before 1.16, only the
+	// calls that describe collections, and Get, Scroll and Count without a filter, are allowed.
+	ReadOldServer bool
 	// DialOptions are applied last. An interceptor of WithChainUnaryInterceptor sees every attempt of a call. An
 	// interceptor of WithUnaryInterceptor sees the call as a whole. Neither removes the API key from the call.
 	DialOptions []grpc.DialOption
@@ -118,6 +121,7 @@ type DB struct {
 	resolver        *resolve.Builder
 	tracer          trace.Tracer // nil without TracerProvider
 	lacksUpdateMode bool
+	oldServer       bool
 	explicitEF      bool // Config.EF overrides saved search parameters
 	closing         sync.Once
 	closed          chan struct{}
@@ -154,6 +158,12 @@ func (db *DB) greet(ctx context.Context, act string) error {
 	if err != nil && db.resolver.Port() == restPort {
 		return fmt.Errorf("%w; port %d is usually that of the REST API, and %d that of gRPC", wrap(act, err), restPort, resolve.DefaultPort)
 	}
+	if db.config.ReadOldServer && errors.Is(wrap(act, err), ErrUnauthorized) {
+		// Qdrant 1.7 and 1.8 do not tell a read-only key their version.
+		db.oldServer = true
+		_, err = db.client.ListCollections(ctx)
+		return wrap(act, err)
+	}
 	if err != nil {
 		return wrap(act, err)
 	}
@@ -161,9 +171,14 @@ func (db *DB) greet(ctx context.Context, act string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	if found.before(oldest) {
-		return fmt.Errorf("%s: the server has version %s, but this package needs %s or later", act, reply.GetVersion(), oldest)
+	least := oldest
+	if db.config.ReadOldServer {
+		least = oldestToRead
 	}
+	if found.before(least) {
+		return fmt.Errorf("%s: the server has version %s, but this package needs %s or later", act, reply.GetVersion(), least)
+	}
+	db.oldServer = found.before(oldest)
 	db.lacksUpdateMode = found.before(withUpdateMode)
 	return nil
 }
@@ -246,7 +261,7 @@ func (db *DB) options(m *metrics) []grpc.DialOption {
 		grpc.WithConnectParams(reconnect),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: c.KeepAlive, Timeout: c.KeepAliveTimeout, PermitWithoutStream: true}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessage)),
-		grpc.WithChainUnaryInterceptor(db.begin),
+		grpc.WithChainUnaryInterceptor(db.adaptToOldServer, db.begin),
 		grpc.WithChainUnaryInterceptor(m.calls...),
 		grpc.WithChainUnaryInterceptor(retry.Interceptor(retry.Policy{
 			Attempts: c.Retry.Attempts, Backoff: c.Retry.Backoff, MaxBackoff: c.Retry.MaxBackoff,

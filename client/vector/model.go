@@ -25,6 +25,8 @@ type Model struct {
 	// BM25Vector names the sparse vector that the server makes of the same texts, if any, and BM25Language its language.
 	BM25Vector   string `json:"bm25_vector,omitempty"`
 	BM25Language string `json:"bm25_language,omitempty"`
+	// TextField is the payload field whose text is embedded, if that is known.
+	TextField string `json:"text_field,omitempty"`
 	// Fingerprint identifies the model, because some servers accept any name.
 	Fingerprint []float32 `json:"fingerprint"`
 }

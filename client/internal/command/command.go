@@ -34,7 +34,7 @@ func Run(ctx context.Context, version string, args []string, process Process) in
 // Root returns the command with all its subcommands.
 func Root(version string, process Process) *cobra.Command {
 	root := commandline.Root("vector", "Loads vectors into Qdrant, searches them and looks into collections", version)
-	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, inspectCommand, tuneCommand, sizeCommand, verifyCommand, promoteCommand, rollbackCommand} {
+	for _, add := range []func(Process) *cobra.Command{loadCommand, queryCommand, exportCommand, copyCommand, migrateCommand, inspectCommand, tuneCommand, sizeCommand, verifyCommand, promoteCommand, rollbackCommand} {
 		root.AddCommand(described(add(process)))
 	}
 	return root
@@ -72,6 +72,16 @@ func (s *settings) connect(ctx context.Context) (*vector.DB, error) {
 	if err != nil {
 		return nil, err
 	}
+	return vector.Connect(ctx, config)
+}
+
+// connectToSource is connect for a cluster whose data is taken elsewhere. It may have an old version.
+func (s *settings) connectToSource(ctx context.Context) (*vector.DB, error) {
+	config, err := s.connection.Config(s.process.Env, s.process.Err)
+	if err != nil {
+		return nil, err
+	}
+	config.ReadOldServer = true
 	return vector.Connect(ctx, config)
 }
 

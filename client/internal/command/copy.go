@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,13 +15,14 @@ import (
 
 // copying holds the flags of the subcommand.
 type copying struct {
-	target, keyFile, alias, filter string
-	pageSize, shards, replicas     int
-	vectorName, output             string
-	tls                            bool
-	tlsFiles                       vector.TLSFiles
-	to                             destination
-	embedding                      embedding
+	otherCluster
+	alias, filter              string
+	pageSize, shards, replicas int
+	vectorName, output         string
+	// promotion has the flags for an alias that is in use.
+	promotion promoteOptions
+	to        destination
+	embedding embedding
 }
 
 func copyCommand(p Process) *cobra.Command {
@@ -31,7 +31,7 @@ func copyCommand(p Process) *cobra.Command {
 	cmd.Long = "Copy the documents of collection FROM to collection TO. TO is created with the settings, payload indexes and shard keys of FROM\n" +
 		"if it does not exist. With --embed, one vector is computed again from a payload field, for example with another model.\n\n" +
 		"With --alias, programs that use the alias change to the copy at the end. Documents that are written meanwhile may or may not be\n" +
-		"copied. Running the command again copies everything again."
+		"copied. Running the command again copies everything again. To move to another cluster, use vector migrate."
 	return cmd
 }
 
@@ -40,21 +40,15 @@ func (c *copying) define(f *commandline.Set) {
 	c.embedding.defineWriting(f, "payload field")
 	f.StringVar(&c.vectorName, "vector-name", "", "with --embed: the vector to compute, which may be new; by default the unnamed or the only vector")
 	f.StringVar(&c.output, "output", "text", "text or json, of the summary")
-	f.StringVar(&c.target, "to", "", "address of the other cluster, as for --target; by default the same cluster")
-	f.StringVar(&c.keyFile, "to-api-key-file", "", "file of the API key of the other cluster; by default the same key")
-	f.BoolVar(&c.tls, "to-tls", false, "encrypt the connection to the other cluster; without this, --to-ca and --to-cert, it has the TLS settings of the first")
-	f.StringVar(&c.tlsFiles.Authorities, "to-ca", "", "file with the certificate authorities of the other cluster; implies --to-tls")
-	f.StringVar(&c.tlsFiles.Certificate, "to-cert", "", "file with a client certificate for the other cluster; implies --to-tls")
-	f.StringVar(&c.tlsFiles.Key, "to-key", "", "file with the private key of --to-cert")
-	f.StringVar(&c.tlsFiles.ServerName, "to-server-name", "", "name in the certificate of the other cluster, if it is not that of --to; implies --to-tls")
+	c.otherCluster.define(f, "by default the same cluster")
 	f.IntVar(&c.shards, "shards", 0, "new collection: number of shards; 0 means that of FROM")
 	f.IntVar(&c.replicas, "replication-factor", 0, "new collection: number of replicas of each shard; 0 means that of FROM")
 	f.StringVar(&c.alias, "alias", "", "alias to point to TO when all documents are there; vector rollback switches it back")
+	f.Uint64Var(&c.promotion.minPoints, "min-points", 1, "with an --alias in use: least number of points; without this flag, half of those in use")
+	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.IntVar(&c.pageSize, "page-size", 500, "number of documents in a request that reads")
 }
-
-var otherTLSFlags = []string{"to-tls", "to-ca", "to-cert", "to-key", "to-server-name"}
 
 // check reads the flags.
 func (c *copying) check(s *settings, from, to string) error {
@@ -71,23 +65,11 @@ func (c *copying) check(s *settings, from, to string) error {
 		return commandline.Usage("--vector-name is for --embed only")
 	case from == to && c.target == "":
 		return commandline.Usage("FROM and TO are the same collection")
-	case c.target == "" && len(s.flags.Given(otherTLSFlags...)) > 0:
-		return commandline.Usage("--to-server-name, --to-tls, --to-ca, --to-cert and --to-key are for --to only")
-	case (c.tlsFiles.Certificate == "") != (c.tlsFiles.Key == ""):
-		return commandline.Usage("--to-cert and --to-key must be used together")
+	}
+	if err := c.otherCluster.check(s.flags); err != nil {
+		return err
 	}
 	return c.embedding.checkWriting(s.flags)
-}
-
-// otherTLS returns the TLS settings of the other cluster, or nil for a plain connection.
-func (c *copying) otherTLS(flags *commandline.Set, first *vector.TLSFiles) *vector.TLSFiles {
-	switch {
-	case len(flags.Given(otherTLSFlags...)) == 0:
-		return first
-	case c.tls || c.tlsFiles.Authorities != "" || c.tlsFiles.Certificate != "" || c.tlsFiles.ServerName != "":
-		return &c.tlsFiles
-	}
-	return nil
 }
 
 func (c *copying) run(ctx context.Context, s *settings, args []string) (err error) {
@@ -95,7 +77,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	if err := c.check(s, from, to); err != nil {
 		return err
 	}
-	db, err := s.connect(ctx)
+	db, err := s.connectToSource(ctx)
 	if err != nil {
 		return err
 	}
@@ -119,21 +101,6 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 		return err
 	}
 	return c.copy(ctx, s, source)
-}
-
-// connectOther connects to the cluster of --to.
-func (c *copying) connectOther(ctx context.Context, s *settings) (*vector.DB, error) {
-	config, err := s.connection.Config(s.process.Env, s.process.Err)
-	if err != nil {
-		return nil, err
-	}
-	config.Target = c.target
-	config.TLSFiles = c.otherTLS(s.flags, config.TLSFiles)
-	if c.keyFile != "" {
-		config.APIKey = ""
-		config.APIKeyFrom = vector.KeyFile(c.keyFile)
-	}
-	return vector.Connect(ctx, config)
 }
 
 // prepare creates the collection, or checks that the copy erases no vectors in it.
@@ -250,6 +217,7 @@ func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
 		return err
 	}
 	all := c.embedding.embed(ctx, c.documents(ctx, source), embedJob{vectorName: c.vectorName, show: show})
+	all = c.to.onlyCurrentVectors(ctx, all, 0)
 	stats, err := c.to.load(ctx, all, vector.LoadOptions{DeferIndexing: vector.DeferAuto, Progress: show.update})
 	show.close(err == nil)
 	if failed, is := errors.AsType[*vector.LoadError](err); is {
@@ -258,19 +226,18 @@ func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
 	if err != nil {
 		return err
 	}
-	if c.alias != "" {
-		aliases, err := c.to.db.Aliases(ctx)
-		if err != nil {
-			return err
-		}
-		collection := cmp.Or(aliases[c.to.name], c.to.name) // TO may be an alias itself
-		if err := switchAlias(ctx, c.to.db, c.alias, aliases[c.alias], collection); err != nil {
-			return err
-		}
+	c.warnOfSurplus(s, stats)
+	if c.target != "" {
+		c.warnOfAliases(ctx, s, source)
+		c.warnOfReplicas(ctx, s)
+	}
+	moved, err := c.moveAlias(ctx, s)
+	if err != nil {
+		return err
 	}
 	if c.output == "json" {
 		return writeJSON(s.process.Out, map[string]any{"collection": c.to.name, "copied": stats.Documents, "points": stats.Points})
 	}
-	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n", count(int64(stats.Documents)), c.to.name, pointsText(stats))
+	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n%s", count(int64(stats.Documents)), c.to.name, pointsText(stats), moved)
 	return err
 }

@@ -53,6 +53,7 @@ func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdran
 		Metadata: config.GetMetadata(),
 	}
 	removeShepherdMarks(d.Collection.request)
+	delete(d.Collection.request.Metadata, metadata.Migration)
 	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
 		setOptimizerThreads(d.Collection.request, nil)
 		delete(d.Collection.request.Metadata, metadata.Deferral)

@@ -15,7 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// destination is the collection that load or copy writes to. The server applies their batches later, so it reports
+// destination is the collection that load, copy or migrate writes to. The server applies their batches later, so it reports
 // neither a vector that the collection lacks nor a number that it cannot hold.
 type destination struct {
 	update, overwrite bool

@@ -182,13 +182,19 @@ func checkSameModel(saved, given vector.Model) error {
 
 // save has the collection remember the model, before the first write.
 func (e *embedding) save(ctx context.Context, to *destination, vectorName string) error {
-	if e.field == "" || e.saved {
+	isRecorded := e.saved && strings.EqualFold(e.model.TextField, e.field)
+	if e.field == "" || isRecorded {
 		return nil
 	}
-	e.model.URL = rememberedURL(e.endpoint.URL)
+	unrecorded := "its embedded field"
+	if !e.saved {
+		unrecorded = "its model"
+		e.model.URL = rememberedURL(e.endpoint.URL)
+	}
+	e.model.TextField = e.field
 	err := to.db.SaveModel(ctx, to.name, vectorName, e.model)
 	if errors.Is(err, vector.ErrUnauthorized) {
-		to.s.note("collection %s will not remember its model, because that needs the API key", to.name)
+		to.s.note("collection %s will not remember %s, because that needs the API key", to.name, unrecorded)
 		return nil
 	}
 	return err

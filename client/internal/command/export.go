@@ -55,7 +55,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	if err != nil {
 		return err
 	}
-	db, err := s.connect(ctx)
+	db, err := s.connectToSource(ctx)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,11 +60,18 @@ func (e *export) selectRows(source *origin, format vectorfile.Format) (*exportRo
 	if !isTable && hasShardKeys(source.info.Raw) {
 		source.s.note("the shard keys are left out; jsonl and parquet have them")
 	}
-	source.filter = source.filter.And(vector.HasVector(r.vectorName))
 	if r.vectorName != "" {
 		r.options = append(r.options, vector.WithVectors(r.vectorName))
 	}
-	return r, nil
+	return r, r.keepPointsWithVector()
+}
+
+func (r *exportRows) keepPointsWithVector() error {
+	if r.db.OldServer() {
+		return errors.New("a server before version 1.16 is only read whole: export to jsonl or parquet, without --vector-name")
+	}
+	r.filter = r.filter.And(vector.HasVector(r.vectorName))
+	return nil
 }
 
 func (r *exportRows) row(one document) vectorfile.Row {
@@ -90,7 +98,7 @@ func (r *exportRows) columns(ctx context.Context, o vectorfile.Options) (*vector
 		return nil, nil
 	}
 	r.s.note("looking for the payload fields of collection %s", r.c.Name())
-	columns := &vectorfile.Columns{Extras: r.beyondOneVector()}
+	columns := &vectorfile.Columns{Extras: r.beyondOneVector() || r.db.OldServer()} // it cannot be asked for points without a vector
 	if r.whole && !columns.Extras {
 		bare, err := r.c.Page(ctx, vector.HasVector(r.vectorName).Not(), vector.PageSize(1))
 		if err != nil {

@@ -11,6 +11,7 @@ var helpExamples = map[string]string{
 	"query":    "vector query docs --like 42 --limit 5",
 	"export":   "vector export docs docs.parquet",
 	"copy":     "vector copy docs docs_v2 --shards 6",
+	"migrate":  "vector migrate --target old:6334 --to new:6334 --plan",
 	"inspect":  "vector inspect docs",
 	"tune":     "vector tune docs --recall 0.95 --save",
 	"size":     "vector size --points 100M --dimensions 768",

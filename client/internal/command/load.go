@@ -65,7 +65,7 @@ func (l *load) define(f *commandline.Set) {
 	f.StringVar(&l.format, "format", "", vectorfile.FormatNames+"; by default from the name or the content")
 	f.StringVar(&l.file.IDColumn, "id-column", "id", "column of the IDs")
 	f.StringVar(&l.file.VectorColumn, "vector-column", "vector", "column of the vectors; by default vector, or the only list of numbers; 'e*' names a column for each dimension")
-	f.StringSliceVar(&l.types, "type", nil, "CSV and partitions: types of columns, as COLUMN:TYPE with text, integer, float, bool or json; by default that of the index, or of the stored points, or a guess")
+	f.StringSliceVar(&l.types, "type", nil, "CSV and partitions: types of columns, as COLUMN:TYPE with text, integer, float, bool or json, which parses text in every format; by default that of the index, or of the stored points, or a guess")
 	f.StringVar(&l.dialect, "csv-dialect", "auto", "auto, quoted, unquoted, postgresql (t, f and arrays) or postgresql-text (also backslash escapes)")
 	f.IntVar(&l.maxRowMiB, "max-row-mib", vectorfile.DefaultMaxRow>>20, "MiB of memory that a decoded row may take")
 	f.IntVar(&l.badRows, "skip-bad-rows", 0, "number of bad rows to skip before the load stops")
@@ -307,6 +307,7 @@ func (l *load) load(ctx context.Context, s *settings, name string, skips *skippe
 	if l.needsStoredPoints(rows) {
 		all = l.to.onlyStored(ctx, all, o.Skip)
 	}
+	all = l.to.onlyCurrentVectors(ctx, all, o.Skip)
 	stats, err := l.to.load(ctx, skips.markEarlier(all), o)
 	show.close(err == nil)
 	skips.report()

@@ -3,8 +3,11 @@ package command
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
@@ -47,14 +50,40 @@ func (l *load) prepare(ctx context.Context, s *settings, rows *source, exported 
 }
 
 func (l *load) prepareTypes(ctx context.Context, rows *source) error {
-	for name := range l.file.Types {
-		if !slices.Contains(rows.TextFields, name) {
+	for name, t := range l.file.Types {
+		switch {
+		case slices.Contains(rows.TextFields, name):
+		case t != vectorfile.JSON || rows.Format == vectorfile.CSV || rows.Format == vectorfile.Points:
 			return commandline.Usage("--type: %s is no payload column of a CSV file, and no partition", name)
+		case rows.Example != nil && rows.Example.Payload[name] == nil:
+			l.to.s.note("--type: the first row has no payload field %s", name)
 		}
 	}
 	l.to.indexes = indexKinds(l.to.info.Raw, l.target.fields)
 	l.to.declareTypes(ctx, rows)
+	if rows.Example != nil && !rows.exported {
+		l.noteDoubtfulFields(rows)
+	}
 	return nil
+}
+
+// noteDoubtfulFields names the fields of the first row that are rarely meant as they are loaded.
+func (l *load) noteDoubtfulFields(rows *source) {
+	const shortestEmbedding = 64
+	for _, name := range slices.Sorted(maps.Keys(rows.Example.Payload)) {
+		switch value := rows.Example.Payload[name].(type) {
+		case string:
+			isObject := strings.HasPrefix(value, "{") && json.Valid([]byte(value))
+			if isObject && !slices.Contains(rows.TextFields, name) {
+				l.to.s.note("the field %s is JSON in a text, which filters cannot look into; --type %[1]s:json parses it", name)
+			}
+		case []any:
+			isVector := len(value) >= shortestEmbedding && commonType(value) == vectorfile.Float
+			if isVector && l.file.Payload == nil {
+				l.to.s.note("the field %s looks like a vector of %d numbers, and is stored in each payload; --payload names the columns to keep", name, len(value))
+			}
+		}
+	}
 }
 
 // prepareVector decides which vector of the collection is written, and returns a row with vectors like those to come.
@@ -111,6 +140,9 @@ func (l *load) create(ctx context.Context, s *settings, d definition, exported *
 func (l *load) checkExisting(ctx context.Context, s *settings, rows *source, example vectorfile.Row, isExport bool, skip int) (int, error) {
 	t, to := &l.target, &l.to
 	if err := t.fits(vectorconfig.Dense(to.info.Raw), len(example.Vector), s.flags.Changed("distance")); err != nil {
+		if to.update && !s.flags.Changed("vector-column") && l.embedding.field == "" {
+			err = fmt.Errorf("%w; if the list of numbers is no vector, name its column with --payload", err)
+		}
 		return 0, fmt.Errorf("loading into collection %s: %w", t.collection, err)
 	}
 	s.noteNotCreated(t.collection, creating...)

@@ -46,6 +46,9 @@ func (l *load) stopped(ctx context.Context, err error, record *record) error {
 	if saveErr := record.save(acknowledged); record == nil || saveErr != nil {
 		next = "its progress is not saved: the next load starts over"
 	}
+	if isSkippable(err) {
+		next += "; --skip-bad-rows N leaves out up to N such rows"
+	}
 	if failed.Stats.Phase == vector.LoadUploading {
 		return fmt.Errorf("loading into collection %s: %w; %s rows are loaded: %s", l.target.collection, why, count(int64(acknowledged)), next)
 	}

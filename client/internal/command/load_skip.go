@@ -190,11 +190,16 @@ func (k *skipper) explain(err error) error {
 // onlyStored marks the documents without a vector whose points do not exist. An update would create them as points
 // that no search finds.
 func (d *destination) onlyStored(ctx context.Context, all documents, skip int) documents {
+	return d.marked(all, func(chunk []document, row int) error { return d.markMissing(ctx, chunk, row, skip) })
+}
+
+// marked lets a function mark documents as invalid, as many at a time as a request reads. row is that of the first.
+func (d *destination) marked(all documents, mark func(chunk []document, row int) error) documents {
 	return func(yield func(document, error) bool) {
 		row := 0
 		for chunk, err := range chunks(all, d.readBatch()) {
 			if err == nil {
-				err = d.markMissing(ctx, chunk, row, skip)
+				err = mark(chunk, row)
 			}
 			if err != nil {
 				yield(document{}, err)

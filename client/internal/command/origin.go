@@ -11,9 +11,10 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// origin is the collection that export or copy reads.
+// origin is the collection that export, copy or migrate reads.
 type origin struct {
 	s      *settings
+	db     *vector.DB
 	c      *vector.Collection[document]
 	info   vector.Info
 	filter vector.Filter
@@ -21,7 +22,7 @@ type origin struct {
 }
 
 func openOrigin(ctx context.Context, s *settings, db *vector.DB, name, filter string) (o *origin, err error) {
-	o = &origin{s: s}
+	o = &origin{s: s, db: db}
 	if o.c, o.info, err = openToRead(ctx, db, name); err != nil {
 		return nil, err
 	}

@@ -54,9 +54,12 @@ func (d *destination) protect(ctx context.Context, all documents, g guard) error
 }
 
 // readBatch is the number of stored points that one request reads.
-func (d *destination) readBatch() int {
-	strict := strictmode.Of(d.info.Raw)
-	return strictmode.Within(strictmode.Within(128, (strict.GetReadRateLimit()+9)/10), strict.GetMaxQueryLimit())
+func (d *destination) readBatch() int { return readableAtOnce(128, d.info) }
+
+// readableAtOnce lowers a number of points to what the strict mode of a collection lets a request read.
+func readableAtOnce(points int, info vector.Info) int {
+	strict := strictmode.Of(info.Raw)
+	return strictmode.Within(strictmode.Within(points, (strict.GetReadRateLimit()+9)/10), strict.GetMaxQueryLimit())
 }
 
 // byShardKey groups documents. It leaves out those of a shard key that does not exist yet, since they replace nothing.

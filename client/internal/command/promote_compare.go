@@ -18,18 +18,24 @@ type schema struct {
 	info vector.Info
 	// shardKeys has one nil for a collection without them.
 	shardKeys []any
+	// sample has the payloads of the first points.
+	sample []document
 }
 
 func readSchema(ctx context.Context, db *vector.DB, name string) (schema, error) {
 	c, info, err := openToRead(ctx, db, name)
+	if err != nil {
+		return schema{}, err
+	}
+	page, err := c.Page(ctx, vector.Filter{}, vector.PageSize(readableAtOnce(200, info)), vector.WithoutVectors())
 	if err != nil || !hasShardKeys(info.Raw) {
-		return schema{info, []any{nil}}, err
+		return schema{info, []any{nil}, page.Documents}, err
 	}
 	keys, err := c.ShardKeys(ctx)
-	return schema{info, keys}, err
+	return schema{info, keys, page.Documents}, err
 }
 
-// compareSchemas returns the changes that break requests, and those that are expected with another model.
+// compareSchemas returns the changes that break requests, and those that may be intended.
 func compareSchemas(inUse, next schema) (breaks, notes []string) {
 	dense := vectorconfig.Dense(inUse.info.Raw)
 	for _, name := range slices.Sorted(maps.Keys(dense)) {
@@ -38,17 +44,19 @@ func compareSchemas(inUse, next schema) (breaks, notes []string) {
 			breaks = append(breaks, fmt.Sprintf("the vector %q is missing", name))
 			continue
 		}
-		if spaceOf(was) == spaceOf(is) {
-			continue
-		}
+		otherSpace := spaceOf(was) != spaceOf(is)
+		otherModel := recordsAnotherModel(inUse.info, next.info, name)
 		change := fmt.Sprintf("the vector %q has %s instead of %s", name, spaceOf(is), spaceOf(was))
-		if recordsAnotherModel(inUse.info, next.info, name) {
+		switch {
+		case otherSpace && otherModel:
 			notes = append(notes, change+", because it is of another model")
-		} else {
+		case otherSpace:
 			breaks = append(breaks, change)
+		case otherModel:
+			notes = append(notes, fmt.Sprintf("the vector %q records another model than the one in use", name))
 		}
 	}
-	return append(breaks, otherLosses(inUse, next)...), notes
+	return append(breaks, otherLosses(inUse, next)...), append(notes, compareFields(inUse.sample, next.sample)...)
 }
 
 func otherLosses(inUse, next schema) (losses []string) {
@@ -86,7 +94,19 @@ func recordsAnotherModel(inUse, next vector.Info, vectorName string) bool {
 	if is == nil || was == nil {
 		return is != nil
 	}
-	return was.Name != is.Name || len(was.Fingerprint) != len(is.Fingerprint)
+	return was.Name != is.Name || !similarFingerprints(was.Fingerprint, is.Fingerprint)
+}
+
+// similarFingerprints has the bound of vector.Model.Check, because some endpoints accept any name.
+func similarFingerprints(a, b []float32) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	var product float64
+	for i := range a {
+		product += float64(a[i]) * float64(b[i])
+	}
+	return product >= 0.99*length(a)*length(b)
 }
 
 // compare adds the check whether applications that use one collection can use the verified one.

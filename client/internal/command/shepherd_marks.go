@@ -21,6 +21,18 @@ const (
 	originMark = "shepherd-origin-v1"
 )
 
+// Shepherd's own collections.
+const (
+	tokenCollection = "shepherd-tokens"
+	smokePrefix     = "shepherd-check-"
+	// scratchPrefix begins the names that backups, the standby and tend ignore.
+	scratchPrefix = smokePrefix + "features-"
+)
+
+func belongsToShepherd(collection string) bool {
+	return collection == tokenCollection || strings.HasPrefix(collection, smokePrefix)
+}
+
 // removeShepherdMarks makes the request that of an ordinary collection. The optimizers of a standby's copy are off, and
 // its mark has the primary's setting.
 func removeShepherdMarks(request *qdrant.CreateCollection) {

@@ -25,6 +25,9 @@ const (
 // Deferral is the key of the mark of a load that has delayed the index.
 const Deferral = "indexing_deferred"
 
+// Migration is the key of the record of a collection that vector migrate has created.
+const Migration = "migrated_from"
+
 // Key returns the key of a kind of record about one vector.
 func Key(kind, vector string) string {
 	if vector == "" {
@@ -56,21 +59,30 @@ func Read[T any](info *qdrant.CollectionInfo, key string) (*T, error) {
 
 // Write stores a struct as a record. collection may be an alias.
 func Write(ctx context.Context, client *qdrant.Client, collection, key string, record any) error {
-	text, err := json.Marshal(record)
+	value, err := Encode(record)
 	if err != nil {
 		return err
 	}
-	parsed, err := jsonvalue.Parse(text)
-	if err != nil {
-		return err
-	}
-	value, err := qdrant.NewValue(parsed)
-	if err != nil {
-		return err
-	}
-	value.GetStructValue().Fields["version"] = qdrant.NewValueInt(version)
 	if err := client.UpdateCollection(ctx, &qdrant.UpdateCollection{CollectionName: collection, Metadata: map[string]*qdrant.Value{key: value}}); err != nil {
 		return fmt.Errorf("writing the metadata %s of collection %s: %w", key, collection, err)
 	}
 	return nil
+}
+
+// Encode returns a struct as a record.
+func Encode(record any) (*qdrant.Value, error) {
+	text, err := json.Marshal(record)
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := jsonvalue.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	value, err := qdrant.NewValue(parsed)
+	if err != nil {
+		return nil, err
+	}
+	value.GetStructValue().Fields["version"] = qdrant.NewValueInt(version)
+	return value, nil
 }

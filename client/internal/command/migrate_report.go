@@ -1,0 +1,103 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+)
+
+// migrationReport is the plan or the result of a migration in JSON.
+type migrationReport struct {
+	// Equal is true if all collections were compared, and nothing differs.
+	Equal       bool             `json:"equal"`
+	Collections []collectionPlan `json:"collections"`
+	// Leftovers names the copies, and their aliases, that the source does not have.
+	Leftovers []string `json:"leftovers,omitempty"`
+}
+
+// collectionPlan says what separates a collection from its copy, and what this run has done about it.
+type collectionPlan struct {
+	Collection string    `json:"collection"`
+	State      copyState `json:"state"`
+	// Points are those of the source. They are an estimate unless Compared.
+	Points   int64 `json:"points"`
+	Compared bool  `json:"compared"`
+	tally
+	// Lacks names the payload indexes, shard keys and aliases that the copy does not have as the source does.
+	Lacks []string `json:"lacks,omitempty"`
+	// Doubt says why the source may not have been read whole, and Kept why surplus points stay.
+	Doubt   string `json:"doubt,omitempty"`
+	Kept    string `json:"kept,omitempty"`
+	Written int64  `json:"written"`
+	Deleted int64  `json:"deleted"`
+
+	movesAlias bool
+}
+
+func (p collectionPlan) differs() bool { return p.Missing+p.Changed+p.Surplus > 0 || len(p.Lacks) > 0 }
+
+func (p collectionPlan) unproven() bool { return !p.Compared || p.Doubt != "" || p.differs() }
+
+func reportOf(plans []collectionPlan, leftovers ...string) migrationReport {
+	equal := len(leftovers) == 0 && !slices.ContainsFunc(plans, collectionPlan.unproven)
+	return migrationReport{Equal: equal, Collections: plans, Leftovers: leftovers}
+}
+
+func (r migrationReport) isFirstPass() bool {
+	return !slices.ContainsFunc(r.Collections, func(p collectionPlan) bool { return p.Compared })
+}
+
+func (r migrationReport) err() error {
+	if r.Equal {
+		return nil
+	}
+	return errors.New("both sides are not equal: mend what is named above, and run the command with --delete --yes while the writers pause")
+}
+
+func (r migrationReport) String() string {
+	if r.Equal {
+		return r.table() + "both sides are equal\n"
+	}
+	return r.table()
+}
+
+func (r migrationReport) table() string {
+	var b strings.Builder
+	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(columns, "COLLECTION\tCOPY\tPOINTS\tTO ADD\tTO OVERWRITE\tTO DELETE\tWRITTEN\tDELETED")
+	for _, p := range r.Collections {
+		differences := "-\t-\t-"
+		if p.Compared {
+			differences = count(p.Missing) + "\t" + count(p.Changed) + "\t" + count(p.Surplus)
+		}
+		_, _ = fmt.Fprintf(columns, "%s\t%s\t%s\t%s\t%s\t%s\n", p.Collection, p.State, count(p.Points), differences, count(p.Written), count(p.Deleted))
+	}
+	_ = columns.Flush() // a strings.Builder does not fail
+	for _, p := range r.Collections {
+		for _, remark := range p.remarks() {
+			fmt.Fprintf(&b, "%s: %s\n", p.Collection, remark)
+		}
+	}
+	for _, leftover := range r.Leftovers {
+		fmt.Fprintf(&b, "only the destination has %s: delete it there, or leave it out by naming collections or with --no-aliases\n", leftover)
+	}
+	return b.String()
+}
+
+func (p collectionPlan) remarks() (remarks []string) {
+	if len(p.Examples) > 0 {
+		remarks = append(remarks, "for example, "+strings.Join(p.Examples, ", "))
+	}
+	if len(p.Lacks) > 0 {
+		remarks = append(remarks, "the destination lacks "+strings.Join(p.Lacks, ", "))
+	}
+	if p.Doubt != "" {
+		remarks = append(remarks, p.Doubt)
+	}
+	if p.Kept != "" {
+		remarks = append(remarks, "nothing is deleted, because "+p.Kept)
+	}
+	return remarks
+}

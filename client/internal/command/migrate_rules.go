@@ -1,0 +1,152 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/qdrant/go-client/qdrant"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// migrationRecord is stored in the metadata of a copy, by the request that creates it.
+type migrationRecord struct {
+	// Address and Peers identify the source. An address such as localhost:6334 can lead to another server tomorrow.
+	Address string   `json:"address"`
+	Peers   []string `json:"peers,omitempty"`
+	// Collection makes the record mean nothing after a restore under another name.
+	Collection string `json:"collection"`
+	// Finished is set after the first pass. From then on, applications may write to the copy.
+	Finished bool `json:"finished"`
+}
+
+// copyState is what the destination has of a collection.
+type copyState string
+
+const (
+	newCopy        copyState = "new"
+	unfinishedCopy copyState = "unfinished"
+	finishedCopy   copyState = "finished"
+	// foreignCollection has the same name, but was not created from this source.
+	foreignCollection copyState = "foreign"
+)
+
+func (s copyState) needsCopy() bool { return s == newCopy || s == unfinishedCopy }
+
+// stateOf judges an existing collection by its record, which may be nil.
+func stateOf(stored *migrationRecord, source migrationRecord) copyState {
+	if stored == nil || stored.Address != source.Address || stored.Collection != source.Collection {
+		return foreignCollection
+	}
+	switch {
+	case len(stored.Peers)+len(source.Peers) > 0 && !shareAPeer(stored.Peers, source.Peers):
+		return foreignCollection
+	case stored.Finished:
+		return finishedCopy
+	}
+	return unfinishedCopy
+}
+
+func shareAPeer(a, b []string) bool {
+	return slices.ContainsFunc(a, func(peer string) bool { return slices.Contains(b, peer) })
+}
+
+// consent holds the flags that allow a migration to overwrite and delete.
+type consent struct{ yes, deleteSurplus, intoExisting bool }
+
+// allows refuses a whole plan if one of its changes needs a flag. Even a missing point does: applications may have
+// deleted it after the switch.
+func (c consent) allows(plan migrationReport) error {
+	for _, p := range plan.Collections {
+		changesExisting := !p.State.needsCopy() && p.differs()
+		switch {
+		case changesExisting && p.State == foreignCollection && !c.intoExisting:
+			return fmt.Errorf("nothing was changed: collection %s of the destination was not created from this server under this address; "+
+				"check that --target is the source and --to the destination, and then name only other collections, or write into it with --into-existing --yes", p.Collection)
+		case (changesExisting || p.movesAlias) && !c.yes:
+			return fmt.Errorf("nothing was changed: collection %s differs; --yes makes the destination follow the source, "+
+				"which undoes what applications have written to the destination", p.Collection)
+		}
+	}
+	return nil
+}
+
+// keepsSurplus returns why the surplus points of a collection must stay, or "".
+func (c consent) keepsSurplus(p collectionPlan) string {
+	switch {
+	case p.State != finishedCopy:
+		return "the collection was not created from this source; delete the surplus points yourself"
+	case !p.Compared || p.Doubt != "":
+		return "the source was not read whole"
+	case !c.deleteSurplus:
+		return "--delete is not set"
+	}
+	return ""
+}
+
+// chooseCollections returns the named collections, or all but shepherd's own.
+func chooseCollections(named, available []string) ([]string, error) {
+	available = slices.DeleteFunc(slices.Clone(available), belongsToShepherd)
+	if len(available) == 0 {
+		return nil, errors.New("the source has no collection that its key may read: check --target and the key")
+	}
+	for _, name := range named {
+		if !slices.Contains(available, name) {
+			return nil, fmt.Errorf("the source has no collection %s to migrate: --plan without names lists them", name)
+		}
+	}
+	if len(named) == 0 {
+		named = available
+	}
+	return slices.Compact(slices.Sorted(slices.Values(named))), nil
+}
+
+// doubtOf returns why reads may not show all points of a collection, or "".
+func doubtOf(info *qdrant.CollectionInfo) string {
+	queue := info.GetUpdateQueue()
+	switch {
+	case info.GetConfig().GetMetadata()[restoreMark] != nil:
+		return "a restore into the source has not finished"
+	case !vector.DeferredSince(info).IsZero():
+		return "a load into the source has not finished"
+	case queue.GetLength() > 0 || queue.GetDeferredPoints() > 0:
+		return "the source has writes that its reads do not show yet"
+	}
+	return ""
+}
+
+// checkRewritable refuses vectors that the server would quantize a second time.
+func checkRewritable(collection string, dense map[string]*qdrant.VectorParams) error {
+	for name, params := range dense {
+		if params.GetDatatype() == qdrant.Datatype_Turbo4 {
+			return fmt.Errorf("the vector %q of collection %s has the datatype turbo4, which changes when it is written again: "+
+				"move that collection with shepherd backup and restore, and name only the others", name, collection)
+		}
+	}
+	return nil
+}
+
+// vectorLayout describes what two collections must have in common to hold the same points.
+func vectorLayout(info *qdrant.CollectionInfo) string {
+	var parts []string
+	for name, params := range vectorconfig.Dense(info) {
+		kind := "vector"
+		if params.GetMultivectorConfig() != nil {
+			kind = "multi-vector"
+		}
+		datatype := cmp.Or(params.GetDatatype(), qdrant.Datatype_Float32)
+		parts = append(parts, fmt.Sprintf("the %s %q of %s as %s", kind, name, spaceOf(params), strings.ToLower(datatype.String())))
+	}
+	for name, params := range vectorconfig.Sparse(info) {
+		parts = append(parts, fmt.Sprintf("the sparse vector %q with the modifier %s", name, strings.ToLower(params.GetModifier().String())))
+	}
+	if hasShardKeys(info) {
+		parts = append(parts, "shard keys")
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, ", ")
+}
