@@ -199,7 +199,8 @@ changelog-section: ## Print the section of CHANGELOG.md for a release: VERSION=v
 	@scripts/changelog.sh "$(VERSION)"
 
 registry-login: ## Log in to OCI_REGISTRY with the environment variables REGISTRY_USER and REGISTRY_PASSWORD.
-	@printf '%s' "$${REGISTRY_PASSWORD:?}" | docker login --username "$${REGISTRY_USER:?}" --password-stdin "$${OCI_REGISTRY:?}"
+	@host=$${OCI_REGISTRY:?}; host=$${host#oci://}; host=$${host%%/*}; [[ .$$host != *.docker.io ]] || host=; \
+	printf '%s' "$${REGISTRY_PASSWORD:?}" | docker login --username "$${REGISTRY_USER:?}" --password-stdin $$host
 
 ##@ Test
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -24,11 +25,17 @@ func deliver(ctx context.Context, images []v1.Image, file, tag, repository strin
 			return v1.Hash{}, fmt.Errorf("writing %s: %w", file, err)
 		}
 	}
-	if repository != "" {
-		if err := pushTo(ctx, images, repository); err != nil {
-			return v1.Hash{}, err
-		}
+	digest, err := digestOf(images)
+	if err != nil || repository == "" {
+		return digest, err
 	}
+	if prefix, byContent := strings.CutSuffix(repository, "DIGEST"); byContent {
+		repository = prefix + digest.Hex[:12]
+	}
+	return digest, pushTo(ctx, images, repository)
+}
+
+func digestOf(images []v1.Image) (v1.Hash, error) {
 	if len(images) == 1 {
 		return images[0].Digest()
 	}

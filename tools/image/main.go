@@ -45,7 +45,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags.Func("binary", "`PLATFORM=FILE`: take this binary for the platform and do not compile one; once for each platform", binaries.add)
 	tarball := flags.String("tarball", "", "file to write, as `docker load` reads it")
 	tag := flags.String("tag", "", "name of the image in the tarball; by default qdrant-COMMAND:dev")
-	push := flags.String("push", "", "repository and tag to push to, with the credentials of `docker login`")
+	push := flags.String("push", "", "repository and tag to push to, with the credentials of `docker login`; DIGEST at the end of the tag becomes 12 digits of the digest")
 	probed := flags.String("probe", "", "build nothing: check that a push to this repository is allowed, and print https, http or http-loopback")
 	if err := flags.Parse(args); err != nil {
 		return err

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 )
 
 const probeTimeout = 30 * time.Second
@@ -24,17 +26,28 @@ func probe(ctx context.Context, repository string) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	transport := &probeTransport{ctx: ctx}
-	if err := remote.CheckPushPermission(ref, authn.DefaultKeychain, transport); err != nil {
-		return "", fmt.Errorf("cannot push to %s; check the name, and run `docker login %s`: %w", repository, ref.Context().RegistryStr(), err)
+	observer := &probeTransport{ctx: ctx}
+	if err := remote.CheckPushPermission(ref, authn.DefaultKeychain, observer); err != nil {
+		return "", fmt.Errorf("cannot push to %s; %s: %w", repository, remedyOf(err, ref.Context().RegistryStr()), err)
 	}
 	switch {
-	case !transport.plain.Load():
+	case !observer.plain.Load():
 		return "https", nil
 	case isLoopback(ref.Context().RegistryStr()):
 		return "http-loopback", nil
 	}
 	return "http", nil
+}
+
+func remedyOf(err error, registry string) string {
+	refusal, is := errors.AsType[*transport.Error](err)
+	switch {
+	case is && refusal.StatusCode == http.StatusNotFound:
+		return "check the name, and create the repository"
+	case registry == name.DefaultRegistry: // with its host, Docker stores the login where no push reads it
+		return "check the name, and run `docker login`"
+	}
+	return "check the name, and run `docker login " + registry + "`"
 }
 
 func isLoopback(address string) bool {

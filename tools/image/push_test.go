@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -65,4 +66,10 @@ func TestProbe(t *testing.T) {
 	for address, want := range map[string]bool{"localhost": true, "[::1]:5000": true, "10.1.2.3:5000": false, "localhost.example.org": false} {
 		assert.Equal(t, want, isLoopback(address), address)
 	}
+}
+
+func TestTheRemedyFitsTheRegistry(t *testing.T) {
+	t.Parallel()
+	assert.Contains(t, remedyOf(&transport.Error{StatusCode: http.StatusNotFound}, "registry.example.org"), "create the repository")
+	assert.Contains(t, remedyOf(&transport.Error{StatusCode: http.StatusUnauthorized}, name.DefaultRegistry), "`docker login`")
 }
