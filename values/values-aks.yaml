@@ -24,3 +24,4 @@ rollout: {maxWait: 8m, permitFor: 90s}
 # values, with the identities of docs/operations/backup-stores.md:
 #   backup:
 #     store: {provider: azure, account: ACCOUNT, bucket: CONTAINER, cloudIdentity: true}
+#     serviceAccountAnnotations: {azure.workload.identity/client-id: CLIENT_ID}   # also in prune, verify and restore

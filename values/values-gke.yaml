@@ -1,5 +1,6 @@
 # GKE. Use it on top of values-prod.yaml, and after values-hardened.yaml, which turns the load balancer on:
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-gke.yaml
+# Three peers claim 900 GiB. Raise the region's quota SSD_TOTAL_GB first: a new project often has 500 or less.
 storageClass:
   provisioner: pd.csi.storage.gke.io
   # Google encrypts every disk; disk-encryption-kms-key names a key of your own. The driver refuses the parameters of EBS.
@@ -14,7 +15,8 @@ loadBalancer:
   annotations:
     networking.gke.io/load-balancer-type: Internal
 
-# A node upgrade gives a pod one hour. These waits fit into it with up to 12 pods.
+# A node upgrade gives a pod one hour. These waits fit into it with up to 12 pods. Autopilot gives ten minutes, and
+# the preflight proposes its values.
 terminationGracePeriodSeconds: 3600
 rollout: {maxWait: 20m, permitFor: 3m}
 

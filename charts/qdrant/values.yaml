@@ -960,7 +960,8 @@ backup:
     # -- Size of the scratch volume: at least three times the largest shard.
     # @type: size
     size: 50Gi
-    # -- StorageClass of the scratch volume, which should delete volumes. null: the default class.
+    # -- StorageClass of the scratch volume, which should delete volumes. null: a second class, if this release
+    # creates `storageClass`, and otherwise the default class.
     # @type: name|null
     storageClass: null
     # -- Resources of the scratch server, which loads 1 GiB or one shard at a time.
@@ -994,6 +995,8 @@ volumeSnapshots:
   # remain in the storage system.
   # @type: name|null
   className: null
+  # -- Without `className`, create and use a VolumeSnapshotClass for the driver `storageClass.provisioner`.
+  createClass: false
   # -- How long a Job waits for a cluster at rest, in which all peers answer and no shard is transferred. It waits as long for
   # the driver to take the snapshots.
   # @type: duration

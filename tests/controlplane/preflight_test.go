@@ -63,12 +63,12 @@ var lookalikes = map[string]lookalike{
 		warns: []string{"volume snapshots", "alerts"},
 	},
 	"GKE": {
-		driver: "pd.csi.storage.gke.io", providerID: "gce://", nodes: 3, kinds: []string{snapshotClasses},
-		says: []string{"type: pd-ssd", "iops: null", "terminationGracePeriodSeconds: 3600"}, warns: []string{"volume snapshots", "alerts"},
+		driver: "pd.csi.storage.gke.io", providerID: "gce://", nodes: 3, kinds: []string{snapshotClasses, "AllowlistedWorkload.auto.gke.io/v1"},
+		says: []string{"type: pd-ssd", "iops: null", "terminationGracePeriodSeconds: 3600", "createClass: true"}, warns: []string{"alerts"},
 	},
 	"AKS": {
 		driver: "disk.csi.azure.com", providerID: "azure:///", nodes: 3, kinds: []string{snapshotClasses},
-		says: []string{"skuName: Premium_LRS", "type: null", "maxWait: 8m"}, warns: []string{"volume snapshots", "alerts"},
+		says: []string{"skuName: Premium_LRS", "type: null", "maxWait: 8m", "createClass: true"}, warns: []string{"alerts"},
 	},
 	// Like k3s, the control plane has a default class whose provisioner is no CSI driver.
 	"k3s": {

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"slices"
 	"testing"
 
 	terratest "github.com/gruntwork-io/terratest/modules/k8s"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 )
 
@@ -69,6 +71,48 @@ persistence:
 			assert.Containsf(t, known.URI, ".svc.cluster.local:6335", "%s knows peer %s by its full name", peer.Name, known.ID)
 		}
 	}
+}
+
+// TestOnePodIsAdopted: Given the default release of the official chart, which has one pod; When it is taken over and grown as
+// docs/operations/adopt-official-chart.md says; Then three peers form one cluster, and two replicas have every write.
+func TestOnePodIsAdopted(t *testing.T) {
+	t.Parallel()
+	c := requireCluster(t)
+	requireImages(t, c, images.Shepherd)
+	d := prepare(t, c)
+	d.keys["api-key"] = ""
+	d.Install(t, "tests/e2e/testdata/official", release.Values{YAML: []string{"replicaCount: 1"}})
+	d.WaitReady(t, 1)
+	x := d.beginLedger(t, 1)
+
+	values := []string{d.clients(t), `
+replicas: 1
+resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: null}}
+persistence: {data: {size: 1Gi}, snapshots: {enabled: false}}
+`}
+	upgrade := func(pods int32, more string) {
+		values = append(values, more)
+		d.Upgrade(t, release.Chart, release.Values{YAML: values})
+		d.WaitReady(t, pods)
+		x.requireWrites(t, "after")
+	}
+	d.orphanPods(t)
+	step(t, "an older server is refused", func() {
+		older := release.Values{YAML: append(slices.Clone(values), "image: {tag: v1.18.3}")}
+		require.ErrorContains(t, d.UpgradeE(t, release.Chart, older), "may not open its data")
+	})
+	step(t, "helm upgrade to this chart", func() { upgrade(1, "{}") })
+	step(t, "shepherd", func() {
+		d.shepherd = true
+		upgrade(1, "shepherd: {enabled: true, image: {repository: qdrant-shepherd, tag: dev, pullPolicy: Never}}")
+	})
+	step(t, "three pods, and two replicas", func() {
+		upgrade(3, "{replicas: 3, collection: {minReplicationFactor: 2}}")
+		x.factor = 2
+		x.awaitWhole(t, 3)
+	})
+	// Requests fail while the only pod restarts.
+	assert.EqualValues(t, 2*ledgerShards(1), x.judge(t).Replicas)
 }
 
 // claims are the uids of the claims of the release's StatefulSet, by name.

@@ -11,6 +11,7 @@
 suites:
   - name: core
     subject: high availability, the PodDisruptionBudget, the HorizontalPodAutoscaler and the vector workload
+    minutes: 9
     tests: [TestCore]
     needs: [metrics-server]
     uses:
@@ -49,6 +50,7 @@ suites:
     uses: []
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
+    minutes: 44
     breaksNodes: true
     defaultPeriods: true
     tests: [TestShepherdRollouts, TestTemporaryReplicas]
@@ -56,6 +58,7 @@ suites:
     uses: []
   - name: scaling
     subject: peers that come and go under shepherd
+    minutes: 18
     tests: [TestShepherdScaling]
     uses:
       - "q-shepherd: get apps/statefulsets/scale"
@@ -71,12 +74,14 @@ suites:
     uses: []
   - name: losses
     subject: volumes that are lost or put back, and what the ledger sees of it
+    minutes: 16
     tests: [TestShepherdLosses, TestLostVolume, TestLedgerSeesLoss]
     uses:
       - "q-shepherd: delete pods"
       - "q-shepherd: get persistentvolumeclaims"
   - name: healing
     subject: damaged files and too little memory, on the default installation
+    minutes: 14
     tests: [TestSelfHealing]
     needs: [nginx]
     uses: []
@@ -92,13 +97,14 @@ suites:
     uses: []
   - name: applications
     subject: declared collections, tokens through a key rotation, retention, and the shipped audit log
+    minutes: 8
     tests: [TestApplications]
     uses:
       - "q-shepherd: get secrets"
       - "q-shepherd: update secrets"
   - name: adoption
     subject: taking over another chart's release, and what is left after an uninstall
-    tests: [TestAdoption, TestSmallNode, TestUninstall, TestShepherdEndings]
+    tests: [TestAdoption, TestOnePodIsAdopted, TestSmallNode, TestUninstall, TestShepherdEndings]
     uses:
       - "q-qdrant-keys: create secrets"
       - "q-qdrant-keys: get secrets"
@@ -116,12 +122,13 @@ suites:
       - "q-shepherd: get secrets"
       - "q-shepherd: update secrets"
   - name: authorities
-    subject: a new certificate authority, of shepherd and of cert-manager
+    subject: a new CA, of shepherd and of cert-manager
     tests: [TestOwnAuthority, TestCertManager]
     needs: [nginx]
     uses: []
   - name: backups
     subject: backups under writes and disruptions, their verification, and restores after everything is lost
+    minutes: 11
     tests: [TestBackups]
     needs: [minio]
     uses:
@@ -149,6 +156,7 @@ suites:
       - "q-qdrant-restore: get persistentvolumeclaims"
   - name: recovery
     subject: incremental backups and logs through a rollout and moves, and a restore to the time before an accident
+    minutes: 13
     tests: [TestRecoveryToATime]
     needs: [minio]
     uses: []

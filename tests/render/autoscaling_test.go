@@ -131,12 +131,12 @@ func TestAutoscalingLeavesTheCountOfPodsAsItIs(t *testing.T) {
 }
 
 // lookup makes a render depend on the cluster, so it has few places, each with its reason: the count of pods, what the StatefulSet was called and has,
-// and whether there is a cluster in which a missing image must be refused.
+// the pods of an official release, and whether there is a cluster in which a missing image must be refused.
 func TestLookupHasItsPlaces(t *testing.T) {
 	t.Parallel()
 	for file, text := range templates(t) {
 		assert.Empty(t, calls(text, `rand(AlphaNum|Alpha|Numeric|Ascii|Bytes|Int)|shuffle|uuidv4|gen\w+|derivePassword|now|ago|htpasswd|bcrypt|env|expandenv`), "%s is not the same each time", file)
-		mayLookUp := slices.Contains([]string{"_replicas.tpl", "_names.tpl", "_validate-shepherd.tpl"}, file)
+		mayLookUp := slices.Contains([]string{"_replicas.tpl", "_names.tpl", "_validate-shepherd.tpl", "_validate-official.tpl"}, file)
 		assert.Equal(t, mayLookUp, len(calls(text, `lookup`)) > 0, "%s looks things up", file)
 	}
 }

@@ -141,3 +141,17 @@ func TestNotesWarnOfSecretsInConfig(t *testing.T) {
 	require.NoError(t, err)
 	assert.Regexp(t, `WARNING: config has secrets.*\n  - sas_token\n`, files["templates/NOTES.txt"])
 }
+
+func TestNotesWarnOfValuesThatMislead(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		`config: {performance: {max_search_threads: 2}}`:                    "Move it to config.storage.performance",
+		`topologySpreadConstraints: [{topologyKey: "{{ .Release.Name }}"}]`: "topologySpreadConstraints has a template",
+		`config: {storage: {snapshots_config: {snapshots_storage: s3}}}`:    "networkPolicy.extraEgress",
+		`extraArgs: [--snapshot, "a.snapshot:a"]`:                           "restores a snapshot at every start",
+	} {
+		files, err := chart.Files(t, values)
+		require.NoError(t, err)
+		assert.Regexp(t, "WARNING: .*"+want, files["templates/NOTES.txt"])
+	}
+}

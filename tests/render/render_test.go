@@ -105,7 +105,7 @@ func TestEverythingAtOnceStillHolds(t *testing.T) {
 		"Service/q-qdrant-proxy", "Service/q-qdrant-searches", "Service/q-qdrant-upstream", "Service/q-shepherd", "ServiceAccount/q-qdrant", "ServiceAccount/q-qdrant-backup",
 		"ServiceAccount/q-qdrant-growth", "ServiceAccount/q-qdrant-prune", "ServiceAccount/q-qdrant-restore", "ServiceAccount/q-qdrant-verify",
 		"ServiceAccount/q-qdrant-volumes", "ServiceAccount/q-shepherd", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd", "StatefulSet/q-qdrant",
-		"StorageClass/qdrant-fast", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.claims",
+		"StorageClass/qdrant-fast", "StorageClass/qdrant-fast-scratch", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.claims",
 		"ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant",
 		"ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.claims", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper",
 	}, o.IDs())

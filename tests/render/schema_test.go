@@ -178,7 +178,7 @@ func TestGeneratedFilesAreInSync(t *testing.T) {
 		require.NoError(t, err)
 		return content
 	}
-	values, err := schema.Parse(read("values.yaml"))
+	values, err := schema.ParseChart(chart.Dir())
 	require.NoError(t, err)
 	generated, err := values.Schema()
 	require.NoError(t, err)
@@ -384,6 +384,7 @@ var changed = map[string]string{
 
 // prerequisites are the values, beyond `everything`, without which a key has no effect.
 var prerequisites = map[string]string{
+	"volumeSnapshots.createClass":      `volumeSnapshots: {className: null}`,
 	"aliases":                          changed["collections"],
 	"audit.ship.reads":                 `audit: {ship: {enabled: true}}`,
 	"proxy.tls.shareServerCertificate": `proxy: {tls: {existingSecret: null}}`,
@@ -448,7 +449,7 @@ func enums(t *testing.T, key schema.Key) []string {
 	var words []string
 	values, _ := at.(map[string]any)["enum"].([]any)
 	for _, value := range values {
-		if word, ok := value.(string); ok {
+		if word, ok := value.(string); ok && word != "" {
 			words = append(words, word)
 		}
 	}

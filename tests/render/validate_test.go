@@ -18,6 +18,20 @@ import (
 
 // mistakes are values that contradict each other. Each message begins with the key and ends with the fix.
 var mistakes = map[string]refusal{
+	"an official name":                {values: `replicaCount: 3`, want: []string{"replicaCount: is a value of the official chart; set replicas"}},
+	"an official release at 0":        {live: officialRelease()[:1], want: []string{"has no pod"}},
+	"a newer official server":         {live: officialRelease("v1.19.0", "v1.19.1"), want: []string{"image.tag=v1.19.1-unprivileged"}},
+	"an old official server":          {live: officialRelease("v1.19.0", "v1.17.1"), want: []string{"would skip a minor version"}},
+	"an unknown official server":      {live: officialRelease("v1.19.0", "latest"), want: []string{"does not say its version"}},
+	"an official storageSubPath":      {live: officialRelease("name: qdrant-storage", "name: qdrant-storage, subPath: a"), want: []string{"would find no data"}},
+	"an official volume name":         {live: officialRelease("name: qdrant-storage", "name: data"), want: []string{"would find no data"}},
+	"an official port of the peers":   {live: officialRelease("6335", "7000"), want: []string{"config.cluster.p2p.port: "}},
+	"a claim that official pods lack": {live: officialRelease(), want: []string{"persistence.snapshots.enabled: "}},
+	"fewer than the official pods":    {live: officialRelease("q-qdrant-0", "q-qdrant-4"), want: []string{"replicas: the release has 5 pods"}},
+	"an official key that is dropped": {live: officialRelease("production.yaml", "local.yaml"), want: []string{"have an API key"}},
+	"official TLS that is dropped":    {live: officialRelease("cluster:", "service: {enable_tls: true}\ncluster:"), want: []string{"the running servers have TLS"}},
+	"a forgotten official name":       {live: officialRelease("q-qdrant-0", "vectors-0")[1:], want: []string{"has the name vectors,"}},
+	"the official Secret":             {values: `auth: {existingSecret: q-qdrant-apikey}`, live: officialRelease(), want: []string{"Helm deletes that Secret"}},
 	"a minimum that nobody can meet": {values: `collection: {minReplicationFactor: 4}`,
 		want: []string{"collection.minReplicationFactor: only shepherd", "collection.minReplicationFactor: 4 replicas"}},
 	"cluster mode for an existing release": {live: []metav1.Object{chart.LiveConfigMap("cluster: {enabled: false}")},

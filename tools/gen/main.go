@@ -62,6 +62,7 @@ func run(args []string, stderr io.Writer) int {
 		writeForwarders(root, *check),
 		writeVersions(*chart, *check),
 		writeReferences(reference, *check),
+		writeSuites(root, filepath.Join(*docs, "testing.md"), *check),
 		writeMetrics(root, filepath.Join(reference, "metrics.md"), *check),
 	)
 	if err != nil {
@@ -73,17 +74,12 @@ func run(args []string, stderr io.Writer) int {
 
 // generate creates all files before it writes one, so that an error leaves them unchanged.
 func generate(chart string, check bool) error {
-	valuesPath := filepath.Join(chart, "values.yaml")
 	schemaPath := filepath.Join(chart, "values.schema.json")
 	readmePath := filepath.Join(chart, "README.md")
 
-	text, err := os.ReadFile(valuesPath)
+	values, err := schema.ParseChart(chart)
 	if err != nil {
-		return fmt.Errorf("reading chart values: %w", err)
-	}
-	values, err := schema.Parse(text)
-	if err != nil {
-		return fmt.Errorf("reading %s:\n%w", valuesPath, err)
+		return err
 	}
 	newSchema, err := values.Schema()
 	if err != nil {

@@ -95,7 +95,13 @@ if ! joined; then
     done
   fi
 fi
-arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+uri=$scheme://$POD_NAME.$domain:6335
+# The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+  self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+  if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+fi
+arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
 {{- end }}
 
 {{ .root.Files.Get "files/check-volume.sh" | trim }}

@@ -265,7 +265,7 @@ azure.workload.identity/use: "true"
     volumeClaimTemplate:
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.backup.verify.storageClass }}
+        {{- with .Values.backup.verify.storageClass | default (include "qdrant.storageClass.scratch" .) }}
         storageClassName: {{ . | quote }}
         {{- end }}
         resources:

@@ -56,6 +56,10 @@ labels:
 {{- if and .port .root.Values.metrics.enabled .root.Values.metrics.scrapeAnnotations }}
 {{- $annotations = include "qdrant.scrapeAnnotations" (dict "port" .port "scheme" "http") | fromYaml }}
 {{- end }}
+{{- with .identity }}
+{{- /* The webhook of a cloud reads these annotations of the ServiceAccount only when a pod is created. */}}
+{{- $_ := set $annotations "checksum/identity" (toJson . | sha256sum) }}
+{{- end }}
 {{- with mergeOverwrite $annotations (include "qdrant.podAnnotations" . | fromJson) }}
 annotations:
   {{- toYaml . | nindent 2 }}

@@ -86,11 +86,32 @@ fields cannot change, except whether volumes can be expanded.
 {{- end -}}
 {{- end }}
 
-{{/* Whether the StorageClass belongs to somebody else: "true", or empty. Helm refuses to install over such an object. */}}
+{{/* The class that the chart creates for the scratch volume of verifications, if any. It deletes its volumes. */}}
+{{- define "qdrant.storageClass.scratch" -}}
+{{- $verifies := and .Values.backup.enabled .Values.backup.verify.enabled -}}
+{{- if and $verifies .Values.storageClass.create (not .Values.backup.verify.storageClass) -}}
+{{- /* Who uses the class of somebody else may not be allowed to create one. */ -}}
+{{- if not (include "qdrant.storageClass.foreign" (dict "root" . "name" .Values.storageClass.name)) -}}
+{{ .Values.storageClass.name | trunc 245 | trimAll ".-" }}-scratch
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* The VolumeSnapshotClass that the chart creates, if any. It is cluster-scoped. */}}
+{{- define "qdrant.volumeSnapshotClass.created" -}}
+{{- with .Values.volumeSnapshots -}}
+{{- if and .enabled .createClass (not .className) }}{{ $.Release.Namespace }}.{{ include "qdrant.fullname" $ }}{{ end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+Whether a StorageClass belongs to somebody else: "true", or empty. Helm refuses to install over such an object.
+Usage: {{ include "qdrant.storageClass.foreign" (dict "root" . "name" "qdrant-fast") }}
+*/}}
 {{- define "qdrant.storageClass.foreign" -}}
-{{- with lookup "storage.k8s.io/v1" "StorageClass" "" .Values.storageClass.name -}}
+{{- with lookup "storage.k8s.io/v1" "StorageClass" "" .name -}}
 {{- $annotations := .metadata.annotations | default dict -}}
-{{- if or (ne (get $annotations "meta.helm.sh/release-name" | toString) $.Release.Name) (ne (get $annotations "meta.helm.sh/release-namespace" | toString) $.Release.Namespace) -}}
+{{- if or (ne (get $annotations "meta.helm.sh/release-name" | toString) $.root.Release.Name) (ne (get $annotations "meta.helm.sh/release-namespace" | toString) $.root.Release.Namespace) -}}
 true
 {{- end -}}
 {{- end -}}

@@ -8,6 +8,10 @@ It also sets .Deprecated, the lines for the notes, and .Conflicts and .EmptyAuth
 {{- $defaults := .Files.Get "defaults.json" | fromJson -}}
 {{- $_ := kindIs "invalid" .Values.auth | set . "EmptyAuth" -}}
 {{- include "qdrant.values.fill" (dict "values" .Values "keys" $defaults) -}}
+{{- /* The API server takes only text, and the official chart converts a number. */ -}}
+{{- range .Values.extraEnv -}}
+{{- if has (kindOf .value) (list "float64" "int64" "int" "bool") -}}{{- $_ := set . "value" (toJson .value) -}}{{- end -}}
+{{- end -}}
 {{- include "qdrant.values.deprecated" (dict "root" . "behavior" $defaults.autoscaling.keys.behavior.default) -}}
 {{- end -}}
 {{- end }}
@@ -15,7 +19,8 @@ It also sets .Deprecated, the lines for the notes, and .Conflicts and .EmptyAuth
 {{/*
 Adds the defaults of missing keys: `--reuse-values` has those of an older chart, and Helm removes an empty section. Helm also
 removes a key that is null, so one that can be null is added only with its whole section. But it keeps a null in a map whose
-default lacks that key, such as an annotation of a profile, so those are removed here.
+default lacks that key, such as an annotation of a profile, so those are removed here. "" gets the default too,
+unless it has a meaning.
 */}}
 {{- define "qdrant.values.fill" -}}
 {{- range $name, $key := .keys -}}
@@ -23,6 +28,8 @@ default lacks that key, such as an annotation of a profile, so those are removed
 {{- if $key.keys -}}
 {{- if $missing -}}{{- $_ := set $.values $name dict -}}{{- end -}}
 {{- include "qdrant.values.fill" (dict "values" (get $.values $name) "keys" $key.keys "whole" $missing) -}}
+{{- else if and $key.emptyIsUnset (index $.values $name | toString | empty) -}}
+{{- $_ := set $.values $name $key.default -}}
 {{- else if and $missing (or $.whole (not $key.nullable)) -}}
 {{- $_ := set $.values $name $key.default -}}
 {{- else if $key.entries -}}

@@ -18,7 +18,7 @@ spec:
   template:
     metadata:
       {{- $labels := merge (include "qdrant.backup.identityLabels" . | fromYaml) (include "qdrant.shepherd.selectorLabels" . | fromYaml) }}
-      {{- include "qdrant.helper.metadata" (dict "root" . "labels" $labels "port" 6338) | nindent 6 }}
+      {{- include "qdrant.helper.metadata" (dict "root" . "labels" $labels "port" 6338 "identity" (and .Values.backup.enabled .Values.backup.serviceAccountAnnotations)) | nindent 6 }}
     spec:
       {{- include "qdrant.helper.podOptions" . | nindent 6 }}
       serviceAccountName: {{ include "qdrant.shepherd.name" . | quote }}

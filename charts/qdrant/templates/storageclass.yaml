@@ -1,6 +1,12 @@
 {{- include "qdrant.values" . -}}
-{{- with .Values.storageClass }}
-{{- if and .create (not (include "qdrant.storageClass.foreign" $)) }}
+{{- $classes := list .Values.storageClass }}
+{{- with include "qdrant.storageClass.scratch" . }}
+{{- /* Without the annotations, one of which could make it the default class. */}}
+{{- $classes = append $classes (merge (dict "name" . "reclaimPolicy" "Delete" "annotations" dict) (omit $.Values.storageClass "annotations")) }}
+{{- end }}
+{{- range $classes }}
+{{- if and .create (not (include "qdrant.storageClass.foreign" (dict "root" $ "name" .name))) }}
+---
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -13,7 +19,7 @@ parameters:
 {{- end }}
 reclaimPolicy: {{ .reclaimPolicy }}
 volumeBindingMode: {{ .volumeBindingMode }}
-allowVolumeExpansion: {{ .allowVolumeExpansion }}
+allowVolumeExpansion: {{ $.Values.storageClass.allowVolumeExpansion }}
 {{- with .mountOptions }}
 mountOptions:
   {{- toYaml . | nindent 2 }}

@@ -39,7 +39,7 @@ spec:
                 {{- include "qdrant.backup.variables" (merge (include "qdrant.backup.retention" . | fromYaml) (dict
                   "VOLUME_SNAPSHOT_OBJECT" (include "qdrant.volumeSnapshots.name" $)
                   "STATE_CONFIGMAP" (include "qdrant.shepherd.name" $)
-                  "CLASS" .className
+                  "CLASS" (include "qdrant.volumeSnapshotClass.created" $ | default .className)
                   "SCHEDULE" .schedule
                   "READY_WITHIN" (and .readyWithin (include "qdrant.seconds" .readyWithin))
                   "PATIENCE" (include "qdrant.seconds" .patience))) | nindent 16 }}

@@ -39,6 +39,14 @@ func (c Cluster) cloud() cloud {
 	return cloud{}
 }
 
+// isAutopilot goes by the nodes, because GKE Standard has the API group auto.gke.io too.
+func (c Cluster) isAutopilot() bool {
+	if c.cloud() != gke || c.Nodes.Err != nil {
+		return false
+	}
+	return !slices.ContainsFunc(c.Nodes.Items, func(node corev1.Node) bool { return !strings.HasPrefix(node.Name, "gk3-") })
+}
+
 func (c Cluster) hasDriver(name string) bool {
 	return slices.ContainsFunc(c.Drivers.Items, func(driver storagev1.CSIDriver) bool { return driver.Name == name })
 }
@@ -73,6 +81,10 @@ func checkNodeUpgrades(s Settings, c Cluster) *Finding {
 		return nil
 	}
 	profile := cloud.values()
+	if c.isAutopilot() {
+		cloud.name = "GKE Autopilot"
+		profile = Values{"terminationGracePeriodSeconds": 600.0, "rollout": map[string]any{"maxWait": "170s", "permitFor": "30s"}}
+	}
 	limit, limited := profile["terminationGracePeriodSeconds"].(float64)
 	if !limited {
 		return nil

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -74,9 +75,33 @@ func hasCloudProvider(node corev1.Node) bool {
 	return node.Spec.ProviderID != "" && !strings.HasPrefix(node.Spec.ProviderID, "kind://")
 }
 
-func checkPolicies(s Settings, _ Cluster) *Finding {
-	if !s.NetworkPolicy.Enabled {
+// policySwitches turn on the enforcement of network policies, which a new cluster of these clouds lacks.
+var policySwitches = map[cloud]string{
+	eks:     "set enableNetworkPolicy in the configuration of the add-on vpc-cni",
+	eksAuto: "set enable-network-policy-controller in the ConfigMap amazon-vpc-cni of kube-system, unless you have",
+	gke:     "create the cluster with --enable-dataplane-v2, or update it with --enable-network-policy",
+	aks:     "create or update the cluster with --network-dataplane cilium or --network-policy",
+}
+
+var policyAgents = regexp.MustCompile(`^(anetd|azure-npm|calico-node|cilium)-`)
+
+func enforcesPolicies(pod corev1.Pod) bool {
+	ofVPCPlugin := func(container corev1.Container) bool {
+		return slices.Contains(container.Args, "--enable-network-policy=true")
+	}
+	return policyAgents.MatchString(pod.Name) || slices.ContainsFunc(pod.Spec.Containers, ofVPCPlugin)
+}
+
+func checkPolicies(s Settings, c Cluster) *Finding {
+	cloud := c.cloud()
+	switch {
+	case !s.NetworkPolicy.Enabled:
 		return nil
+	case c.isAutopilot() || slices.ContainsFunc(c.Pods.Items, enforcesPolicies):
+		return finding(Met, "the network plugin has an agent that enforces them")
+	case policySwitches[cloud] != "":
+		return finding(Warning, "%s ignores them by default, and no pod shows an agent; without one, every pod reaches the servers", cloud.name).
+			remedy("%s", policySwitches[cloud])
 	}
 	return finding(Unknown, "no API shows whether the network plugin enforces them; if it does not, every pod reaches the servers")
 }

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 	podresources "k8s.io/component-helpers/resource"
 	scheduling "k8s.io/component-helpers/scheduling/corev1"
@@ -115,9 +116,17 @@ func room(hosts []host, peer amount, onePerNode bool) int {
 	return sum
 }
 
-// addsNodes reports whether an autoscaler creates nodes for pending pods: its own, Karpenter, or that of GKE Autopilot.
-func (c Cluster) addsNodes() bool {
-	return c.ClusterAutoscaler || c.serves("karpenter.sh", "auto.gke.io")
+// choosesNodes reports whether an autoscaler picks the size of a new node for a pending pod. The cluster autoscaler only
+// adds copies of the nodes of a pool.
+func (c Cluster) choosesNodes() bool { return c.serves("karpenter.sh") || c.isAutopilot() }
+
+// emptied returns the cluster with only the pods that each new node gets too.
+func (c Cluster) emptied() Cluster {
+	c.Pods.Items = slices.DeleteFunc(slices.Clone(c.Pods.Items), func(pod corev1.Pod) bool {
+		owner := metav1.GetControllerOf(&pod)
+		return owner == nil || owner.Kind != "DaemonSet" && owner.Kind != "Node"
+	})
+	return c
 }
 
 func checkNodes(s Settings, c Cluster) *Finding {
@@ -133,8 +142,10 @@ func checkNodes(s Settings, c Cluster) *Finding {
 		return finding(Unknown, "%s, without the requests of other pods: %v", detail, c.Pods.Err)
 	case fitting >= peers:
 		return finding(Met, "%s", detail)
-	case c.addsNodes():
+	case c.choosesNodes():
 		return finding(Unknown, "%s; a node autoscaler may add the rest", detail)
+	case c.ClusterAutoscaler:
+		return checkEmptyNodes(s, hosts(s, c.emptied()), detail)
 	}
 
 	found := finding(Unmet, "%s", detail).remedy("add nodes")
@@ -146,6 +157,27 @@ func checkNodes(s Settings, c Cluster) *Finding {
 	if share {
 		found.set("podAntiAffinity", "soft").turnsOff("a separate node for each peer")
 	}
+	return useSmallerPeer(found, s, all, smaller)
+}
+
+// checkEmptyNodes asks whether the cluster autoscaler can make room.
+func checkEmptyNodes(s Settings, empty []host, detail string) *Finding {
+	fitsOnOne := func(peer amount) bool { return room(empty, peer, true) > 0 }
+	peer := amountOf(s.Resources.Requests)
+	if len(empty) == 0 || fitsOnOne(peer) {
+		return finding(Unknown, "%s; the cluster autoscaler may add the rest", detail)
+	}
+	found := finding(Unmet, "%s; a peer fits on no empty node, and the cluster autoscaler only adds copies", detail).
+		remedy("add a pool of larger nodes; one that is at size zero does not show here, so start one of its nodes")
+	smaller, fits := shrink(peer, fitsOnOne)
+	if !fits {
+		return found
+	}
+	return useSmallerPeer(found, s, empty, smaller)
+}
+
+func useSmallerPeer(found *Finding, s Settings, all []host, smaller amount) *Finding {
+	peer := amountOf(s.Resources.Requests)
 	if smaller.cpu != peer.cpu {
 		found.set("resources.requests.cpu", smaller.cpuText())
 	}
@@ -206,6 +238,24 @@ func checkZones(s Settings, c Cluster) *Finding {
 	if c.Nodes.Err != nil {
 		return finding(Unknown, "%v", c.Nodes.Err)
 	}
+	if c.isAutopilot() && s.ZoneSpread.Mode != "hard" {
+		return finding(Warning, "GKE Autopilot adds nodes in other zones only for a required spread").set("zoneSpread.mode", "hard")
+	}
+	zones := zonesWithRoom(s, c)
+	detail := fmt.Sprintf("zones with room for a peer: %d", len(zones))
+	switch {
+	case len(zones) >= 3:
+		return finding(Met, "%s", detail)
+	case c.ClusterAutoscaler || c.choosesNodes():
+		return finding(Unknown, "%s; a node autoscaler may add nodes in others", detail)
+	case len(zones) == 0 && s.ZoneSpread.Mode == "hard":
+		return finding(Unmet, "%s", detail).remedy("label the nodes with %s", s.ZoneSpread.TopologyKey).
+			set("zoneSpread.mode", "soft").turnsOff("the required spread over zones")
+	}
+	return finding(Warning, "%s; with fewer than three, the loss of a zone can take the majority of the peers", detail)
+}
+
+func zonesWithRoom(s Settings, c Cluster) []string {
 	var zones []string
 	for _, h := range hosts(s, c) {
 		zone := h.labels[s.ZoneSpread.TopologyKey]
@@ -214,15 +264,5 @@ func checkZones(s Settings, c Cluster) *Finding {
 			zones = append(zones, zone)
 		}
 	}
-	detail := fmt.Sprintf("zones with room for a peer: %d", len(zones))
-	switch {
-	case len(zones) >= 3:
-		return finding(Met, "%s", detail)
-	case c.addsNodes():
-		return finding(Unknown, "%s; a node autoscaler may add nodes in others", detail)
-	case len(zones) == 0 && s.ZoneSpread.Mode == "hard":
-		return finding(Unmet, "%s", detail).remedy("label the nodes with %s", s.ZoneSpread.TopologyKey).
-			set("zoneSpread.mode", "soft").turnsOff("the required spread over zones")
-	}
-	return finding(Warning, "%s; with fewer than three, the loss of a zone can take the majority of the peers", detail)
+	return zones
 }

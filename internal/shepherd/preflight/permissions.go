@@ -44,6 +44,7 @@ func resources(s Settings) []apiResource {
 		{group: "cert-manager.io", name: "certificates", needed: s.TLS.Issuer == "certManager"},
 		{group: "networking.istio.io", name: "destinationrules", needed: s.Mesh.Provider == "istio"},
 		{group: "storage.k8s.io", name: "storageclasses", clusterScoped: true, needed: s.StorageClass.Create},
+		{group: "snapshot.storage.k8s.io", name: "volumesnapshotclasses", clusterScoped: true, needed: s.createsSnapshotClass()},
 		{group: rbac, name: "clusterroles", clusterScoped: true, needed: readsNodes},
 		{group: rbac, name: "clusterrolebindings", clusterScoped: true, needed: readsNodes},
 		{group: admission, name: "validatingadmissionpolicies", clusterScoped: true, needed: s.Guard.Enabled},
@@ -66,13 +67,14 @@ func checkGuard(s Settings, c Cluster) *Finding {
 func checkPermissions(s Settings, c Cluster) *Finding {
 	_, hasNamespace := c.namespace(c.Namespace)
 	_, hasClass := c.class(s.StorageClass.Name)
+	_, hasScratchClass := c.class(s.StorageClass.Name + "-scratch")
 	var denied []string
 	for _, r := range resources(s) {
 		switch r.name {
 		case "namespaces":
 			r.needed = !hasNamespace && c.Namespaces.Err == nil
 		case "storageclasses":
-			r.needed = r.needed && !hasClass
+			r.needed = r.needed && !hasClass || s.createsScratchClass(c) && !hasScratchClass
 		}
 		if r.needed && slices.Contains(c.Denied, r.name) {
 			denied = append(denied, r.name)

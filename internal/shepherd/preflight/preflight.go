@@ -68,6 +68,8 @@ var checks = []struct {
 	{"node upgrades", checkNodeUpgrades},
 	{"CSI driver", checkDriver},
 	{"storage class", checkClasses},
+	{"scratch volume", checkScratchVolume},
+	{"disk quota", checkDiskQuota},
 	{"volume expansion", checkExpansion},
 	{"volume snapshots", checkSnapshots},
 	{"backup identity", checkBackupIdentity},

@@ -39,6 +39,7 @@ release: q
 version: v1.33.4-eks-1
 groups: [metrics.k8s.io, monitoring.coreos.com, snapshot.storage.k8s.io, elbv2.k8s.aws]
 drivers: {items: [{metadata: {name: ebs.csi.aws.com}}]}
+pods: {items: [{spec: {containers: [{args: [--enable-network-policy=true]}]}}]}
 snapshotClasses:
   items: [{metadata: {name: ebs, annotations: {snapshot.storage.kubernetes.io/is-default-class: "true"}}, driver: ebs.csi.aws.com}]`,
 	nodes(node("a", ""), node("b", ""), node("c", "")),
@@ -76,13 +77,13 @@ func TestACompleteClusterMeetsEveryNeed(t *testing.T) {
 	report, _ := check(t, hardened(t, ""), clusterWith(t, ""))
 	for _, f := range report.Findings {
 		want := Met
-		if f.Need == "network policies" {
+		if f.Need == "disk quota" {
 			want = Unknown
 		}
 		assert.Equal(t, want, f.Status, f)
 		assert.Nil(t, f.Values, f)
 	}
-	assert.Len(t, report.Findings, len(checks)-3, "all but node upgrades, backup identity and other APIs")
+	assert.Len(t, report.Findings, len(checks)-4, "all but node upgrades, the scratch volume, backup identity and other APIs")
 }
 
 const (
@@ -92,8 +93,11 @@ const (
 	noDriver  = "drivers: {items: []}\ngroups: []\n"
 	localPath = `classes: {items: [{metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}},
   provisioner: rancher.io/local-path}]}`
-	ownClass   = "{storageClass: {create: false}, persistence: {data: {storageClass: own}, snapshots: {storageClass: own}}}"
-	fileSystem = "csi.storage.k8s.io/fstype: xfs"
+	ownClass    = "{storageClass: {create: false}, persistence: {data: {storageClass: own}, snapshots: {storageClass: own}}}"
+	verifying   = "backup: {enabled: true, verify: {enabled: true}}"
+	largePeers  = "resources: {requests: {memory: 32Gi}}"
+	halvedPeers = "resources: {requests: {memory: 16Gi}, limits: {memory: 16Gi}}"
+	fileSystem  = "csi.storage.k8s.io/fstype: xfs"
 )
 
 func identityOf(provider string) string {
@@ -133,6 +137,18 @@ var findings = map[string]struct {
 	"nodes on demand":      {cluster: onEKSAuto + nodes(), need: "nodes", status: Unknown},
 	"two zones":            {cluster: nodes(node("a", ""), node("b", "")), need: "zones", status: Warning},
 	"no zone for a spread": {values: "zoneSpread: {mode: hard, topologyKey: rack}", need: "zones", status: Unmet, fitted: "zoneSpread: {mode: soft}", turnsOff: "zones"},
+	"small nodes of GKE Standard": {
+		cluster: onGKE + "groups: [auto.gke.io]", values: largePeers, need: "nodes", status: Unmet, fitted: halvedPeers,
+	},
+	"copies of small nodes":  {cluster: "clusterAutoscaler: true", values: largePeers, need: "nodes", status: Unmet, fitted: halvedPeers},
+	"copies of a large node": {cluster: "clusterAutoscaler: true\n" + nodes(node("a", "")), need: "nodes", status: Unknown},
+	"nodes of Autopilot":     {cluster: onGKE + nodes(node("gk3-a", "")), values: largePeers, need: "nodes", status: Unknown},
+	"zones of Autopilot":     {cluster: onGKE + nodes(), need: "zones", status: Warning, fitted: "zoneSpread: {mode: hard}"},
+	"upgrades on Autopilot": {
+		cluster: onGKE + nodes(), need: "node upgrades", status: Warning, fitted: "{terminationGracePeriodSeconds: 600, rollout: {maxWait: 170s, permitFor: 30s}}",
+	},
+	"policies on a fresh cloud": {cluster: onAKS + "pods: {items: []}", need: "network policies", status: Warning},
+	"policies elsewhere":        {cluster: noDriver + "pods: {items: []}", need: "network policies", status: Unknown},
 	"upgrades on GKE": {
 		cluster: onGKE, need: "node upgrades", status: Warning, fitted: "{terminationGracePeriodSeconds: 3600, rollout: {maxWait: 20m, permitFor: 3m}}",
 	},
@@ -182,8 +198,14 @@ var findings = map[string]struct {
 	"no expansion":    {cluster: noDriver + localPath, need: "volume expansion", status: Warning},
 	"no snapshot API": {cluster: "groups: []", need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots"},
 	"snapshots of another driver": {
-		cluster: onGKE, need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots",
+		cluster: onGKE, need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {createClass: true}",
 	},
+	"no right to create a snapshot class": {
+		cluster: onGKE + "denied: [volumesnapshotclasses]", need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots",
+	},
+	"verifications without a default class": {values: "{" + verifying + "}", need: "scratch volume", status: Met},
+	"verifications without any class":       {values: "{storageClass: {create: false}, " + verifying + "}", need: "scratch volume", status: Unmet},
+	"empty texts":                           {values: "{storageClass: {provisioner: ''}, persistence: {data: {size: ''}}}", need: "CSI driver", status: Met},
 	"no default snapshot class": {
 		cluster: "snapshotClasses: {items: [{metadata: {name: s}, driver: ebs.csi.aws.com}]}",
 		need:    "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {className: s}",

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
 )
 
@@ -17,12 +19,12 @@ autoscaling: {minReplicas: 3, maxReplicas: 10, targetCPUUtilizationPercentage: 7
 resources: {requests: {cpu: 500m, memory: 1Gi}}
 podAntiAffinity: soft
 zoneSpread: {mode: soft, topologyKey: topology.kubernetes.io/zone}
-persistence: {snapshots: {enabled: true}}
+persistence: {data: {size: 10Gi}, snapshots: {enabled: true, size: 10Gi}, audit: {size: 10Gi}}
 storageClass: {name: qdrant-fast, provisioner: ebs.csi.aws.com, allowVolumeExpansion: true}
 networkPolicy:
   enabled: true
   metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
-backup: {store: {provider: s3}}
+backup: {store: {provider: s3}, verify: {size: 50Gi}}
 tls: {issuer: secret}
 auth: {keys: {apiKey: api-key, readOnlyApiKey: read-only-api-key}}
 `
@@ -33,6 +35,7 @@ type volume struct {
 	Enabled bool
 	// StorageClass is nil for the default class, and empty for volumes that were created manually.
 	StorageClass *string
+	Size         resource.Quantity
 }
 
 type monitor struct {
@@ -66,12 +69,17 @@ type Settings struct {
 		Parameters                   map[string]string
 	}
 	VolumeSnapshots struct {
-		Enabled   bool
-		ClassName string
+		Enabled, CreateClass bool
+		ClassName            string
 	}
 	Backup struct {
 		Enabled bool
-		Store   struct {
+		Verify  struct {
+			Enabled      bool
+			StorageClass string
+			Size         resource.Quantity
+		}
+		Store struct {
 			Provider      string
 			CloudIdentity bool
 		}
@@ -112,7 +120,7 @@ func (v Values) Settings() (Settings, error) {
 	if err := yaml.Unmarshal([]byte(defaults), &base); err != nil {
 		return Settings{}, fmt.Errorf("reading the defaults: %w", err)
 	}
-	text, err := json.Marshal(Merge(base, withoutNulls(v)))
+	text, err := json.Marshal(Merge(base, withoutEmptyTexts(withoutNulls(v), base)))
 	if err != nil {
 		return Settings{}, fmt.Errorf("reading the values: %w", err)
 	}
@@ -151,4 +159,36 @@ func (s Settings) volumes() map[string]volume {
 		volumes["audit"] = s.Persistence.Audit
 	}
 	return volumes
+}
+
+func (s Settings) verifiesBackups() bool { return s.Backup.Enabled && s.Backup.Verify.Enabled }
+
+// createsScratchClass is qdrant.storageClass.scratch of the chart.
+func (s Settings) createsScratchClass(c Cluster) bool {
+	class, exists := c.class(s.StorageClass.Name)
+	isOwn := class.Annotations["meta.helm.sh/release-name"] == c.Release && class.Annotations["meta.helm.sh/release-namespace"] == c.Namespace
+	createsClass := s.StorageClass.Create && (!exists || isOwn)
+	return s.verifiesBackups() && createsClass && s.Backup.Verify.StorageClass == ""
+}
+
+func (s Settings) createsSnapshotClass() bool {
+	return s.VolumeSnapshots.Enabled && s.VolumeSnapshots.CreateClass && s.VolumeSnapshots.ClassName == ""
+}
+
+// Storage describes what all claims of a new release request.
+func (s Settings) Storage() string {
+	var ofPeer, scratch int64
+	for _, v := range s.volumes() {
+		ofPeer += v.Size.Value()
+	}
+	if s.verifiesBackups() {
+		scratch = s.Backup.Verify.Size.Value()
+	}
+	with := func(peers int) string {
+		return fmt.Sprintf("%.0f GiB with %d pods", math.Ceil(float64(ofPeer*int64(peers)+scratch)/(1<<30)), peers)
+	}
+	if s.mostPeers() > s.Peers() {
+		return with(s.Peers()) + ", and " + with(s.mostPeers())
+	}
+	return with(s.Peers())
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 )
 
@@ -99,6 +100,9 @@ func checkDriver(s Settings, c Cluster) *Finding {
 	cloud := c.cloud()
 	if !c.hasDriver(cloud.driver) {
 		found := finding(Unmet, "%s is not installed", wanted.Provisioner).remedy("install a CSI driver for encrypted block storage")
+		if cloud == eks {
+			found.remedy("install the add-on aws-ebs-csi-driver, with an IAM role that has the policy AmazonEBSCSIDriverPolicy")
+		}
 		return useExistingClass(found, s, c)
 	}
 	found := finding(Unmet, "%s is not installed, but the driver of %s is, as in %s", wanted.Provisioner, cloud.name, cloud.profile)
@@ -214,6 +218,39 @@ func checkClasses(s Settings, c Cluster) *Finding {
 	return finding(Met, "%s, of %s", class.Name, class.Provisioner)
 }
 
+// checkScratchVolume is about the claim of each verification of backups.
+func checkScratchVolume(s Settings, c Cluster) *Finding {
+	switch {
+	case !s.verifiesBackups():
+		return nil
+	case s.createsScratchClass(c):
+		return finding(Met, "the chart creates a class for it that deletes its volumes")
+	case c.Classes.Err != nil:
+		return finding(Unknown, "%v", c.Classes.Err)
+	}
+	const remedy = "name a class that deletes its volumes in backup.verify.storageClass"
+	var scratch volume
+	if name := s.Backup.Verify.StorageClass; name != "" {
+		scratch.StorageClass = &name
+	}
+	if problem := classProblem(scratch, s, c); problem != "" {
+		return finding(Unmet, "%s, so no backup would be verified", problem).remedy(remedy)
+	}
+	class, _ := classOf(scratch, s, c)
+	if class.ReclaimPolicy != nil && *class.ReclaimPolicy == corev1.PersistentVolumeReclaimRetain {
+		return finding(Warning, "the class %s retains the volume of each verification", class.Name).remedy(remedy)
+	}
+	return finding(Met, "%s, of %s", class.Name, class.Provisioner)
+}
+
+func checkDiskQuota(s Settings, c Cluster) *Finding {
+	found := finding(Unknown, "the claims request %s", s.Storage())
+	if c.cloud() == gke {
+		found.remedy("check the region's quota SSD_TOTAL_GB, which is often 500 or less in a new project")
+	}
+	return found
+}
+
 func checkExpansion(s Settings, c Cluster) *Finding {
 	class, exists := classOf(s.Persistence.Data, s, c)
 	switch {
@@ -223,36 +260,4 @@ func checkExpansion(s Settings, c Cluster) *Finding {
 		return finding(Warning, "the class %s does not allow it, so persistence.data.size cannot grow later", class.Name)
 	}
 	return finding(Met, "the class %s allows it", class.Name)
-}
-
-func checkSnapshots(s Settings, c Cluster) *Finding {
-	if !s.VolumeSnapshots.Enabled {
-		return nil
-	}
-	off := func(found *Finding) *Finding {
-		return found.set("volumeSnapshots.enabled", false).turnsOff("volume snapshots")
-	}
-	if !c.serves("snapshot.storage.k8s.io") {
-		return off(finding(Unmet, "the cluster has no API for them").remedy("install the CSI snapshot controller, and create a VolumeSnapshotClass"))
-	}
-	if c.SnapshotClasses.Err != nil {
-		return finding(Unknown, "%v", c.SnapshotClasses.Err)
-	}
-	class, exists := classOf(s.Persistence.Data, s, c)
-	if !exists {
-		return finding(Unknown, "they depend on the storage class")
-	}
-	driver, _ := driverOf(class.Provisioner)
-	ofDriver := slices.DeleteFunc(slices.Clone(c.SnapshotClasses.Items), func(class SnapshotClass) bool { return class.Driver != driver })
-	if len(ofDriver) == 0 {
-		return off(finding(Unmet, "there is no VolumeSnapshotClass for %s", driver).remedy("create one, if the driver has snapshots"))
-	}
-	for _, candidate := range ofDriver {
-		byDefault := s.VolumeSnapshots.ClassName == "" && candidate.Annotations["snapshot.storage.kubernetes.io/is-default-class"] == "true"
-		if byDefault || candidate.Name == s.VolumeSnapshots.ClassName {
-			return finding(Met, "the VolumeSnapshotClass %s", candidate.Name)
-		}
-	}
-	return finding(Unmet, "no VolumeSnapshotClass for %s is the default or has the name in the values", driver).
-		set("volumeSnapshots.className", ofDriver[0].Name)
 }

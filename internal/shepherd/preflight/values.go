@@ -85,3 +85,19 @@ func withoutNulls(values map[string]any) map[string]any {
 	}
 	return kept
 }
+
+// withoutEmptyTexts returns a copy without each "" that has a default, which the chart takes for it.
+func withoutEmptyTexts(values, defaults map[string]any) map[string]any {
+	kept := maps.Clone(values)
+	for key, fallback := range defaults {
+		section, isMap := values[key].(map[string]any)
+		below, _ := fallback.(map[string]any)
+		if isMap {
+			kept[key] = withoutEmptyTexts(section, below)
+		}
+		if values[key] == "" {
+			delete(kept, key)
+		}
+	}
+	return kept
+}

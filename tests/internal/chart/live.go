@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Live renders against a cluster with only these StatefulSets, HorizontalPodAutoscalers, StorageClasses and ConfigMaps, so
+// Live renders against a cluster with only these StatefulSets, HorizontalPodAutoscalers, StorageClasses, ConfigMaps and pods, so
 // a template that looks up anything else fails. Without this option there is no cluster, as with `helm template`.
 func Live(t testing.TB, objects ...metav1.Object) Option {
 	t.Helper()
@@ -31,7 +32,12 @@ func Live(t testing.TB, objects ...metav1.Object) Option {
 	serveSingle(t, mux, "/apis/storage.k8s.io/v1", metav1.APIResource{Name: "storageclasses", Kind: "StorageClass", Verbs: get}, objects,
 		func(o metav1.Object) bool { _, ok := o.(*storagev1.StorageClass); return ok })
 	serveSingle(t, mux, "/api/v1", metav1.APIResource{Name: "configmaps", Kind: "ConfigMap", Namespaced: true, Verbs: get}, objects,
-		func(o metav1.Object) bool { _, ok := o.(*corev1.ConfigMap); return ok })
+		func(o metav1.Object) bool { _, ok := o.(*corev1.ConfigMap); return ok },
+		metav1.APIResource{Name: "pods", Kind: "Pod", Namespaced: true, Verbs: metav1.Verbs{"list"}})
+	mux.HandleFunc("GET /api/v1/namespaces/"+Namespace+"/pods", func(w http.ResponseWriter, _ *http.Request) {
+		pods := slices.DeleteFunc(slices.Clone(objects), func(o metav1.Object) bool { _, ok := o.(*corev1.Pod); return !ok })
+		answer(t, w, map[string]any{"kind": "PodList", "apiVersion": "v1", "items": pods})
+	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		t.Errorf("a template asks the cluster for %s %s", r.Method, r.URL.Path)
 		http.NotFound(w, r)
@@ -64,13 +70,13 @@ func serve(t testing.TB, mux *http.ServeMux, version, kind, resource string, obj
 	})
 }
 
-// serveSingle answers discovery and questions for single objects of one resource, below path.
-func serveSingle(t testing.TB, mux *http.ServeMux, path string, resource metav1.APIResource, objects []metav1.Object, is func(metav1.Object) bool) {
+// serveSingle answers discovery and questions for single objects of one resource, below path. Discovery also names the others.
+func serveSingle(t testing.TB, mux *http.ServeMux, path string, resource metav1.APIResource, objects []metav1.Object, is func(metav1.Object) bool, others ...metav1.APIResource) {
 	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
 		answer(t, w, metav1.APIResourceList{
 			TypeMeta:     metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"},
 			GroupVersion: strings.TrimPrefix(strings.TrimPrefix(path, "/apis/"), "/api/"),
-			APIResources: []metav1.APIResource{resource},
+			APIResources: append(others, resource),
 		})
 	})
 	of := path

@@ -58,13 +58,14 @@ var kinds = map[metav1.TypeMeta]func() metav1.Object{
 	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"}:                           func() metav1.Object { return &gatewayv1.HTTPRoute{} },
 	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "BackendTLSPolicy"}:                    func() metav1.Object { return &gatewayv1.BackendTLSPolicy{} },
 	// The modules of these two would add many others. tests/controlplane holds them to their definitions.
-	{APIVersion: "networking.istio.io/v1", Kind: "DestinationRule"}: func() metav1.Object { return &unstructured.Unstructured{} },
-	{APIVersion: "cert-manager.io/v1", Kind: "Certificate"}:         func() metav1.Object { return &unstructured.Unstructured{} },
-	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "GRPCRoute"}: func() metav1.Object { return &gatewayv1.GRPCRoute{} },
+	{APIVersion: "networking.istio.io/v1", Kind: "DestinationRule"}:         func() metav1.Object { return &unstructured.Unstructured{} },
+	{APIVersion: "snapshot.storage.k8s.io/v1", Kind: "VolumeSnapshotClass"}: func() metav1.Object { return &unstructured.Unstructured{} },
+	{APIVersion: "cert-manager.io/v1", Kind: "Certificate"}:                 func() metav1.Object { return &unstructured.Unstructured{} },
+	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "GRPCRoute"}:         func() metav1.Object { return &gatewayv1.GRPCRoute{} },
 }
 
 // clusterScoped are the kinds without a namespace.
-var clusterScoped = []string{"ClusterRole", "ClusterRoleBinding", "StorageClass", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
+var clusterScoped = []string{"ClusterRole", "ClusterRoleBinding", "StorageClass", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding", "VolumeSnapshotClass"}
 
 // Object is one rendered object.
 type Object struct {

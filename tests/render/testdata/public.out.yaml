@@ -203,7 +203,13 @@ data:
         done
       fi
     fi
-    arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
@@ -891,7 +897,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: d504219af1182f2e276997b97539eeff43708d8d8475b579c49e16c7d3230ada
+        checksum/config: 815d0e206d2779a70bb89f43dd195078bba0e4b2335bb4204595ddb999f4f4e0
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -190,7 +190,13 @@ data:
         done
       fi
     fi
-    arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
@@ -700,7 +706,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: f416c77c36af4b294901751f8543ce23ff8112cd6a33f6d5ad7ac64f605920b9
+        checksum/config: bf6995c66540e2fa27c6a9a41d10b1cb77c24ac5f495104d851d926c62ab7775
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -204,7 +204,13 @@ data:
         done
       fi
     fi
-    arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
@@ -4078,6 +4084,7 @@ spec:
         volumeMode: Filesystem
 ---
 # templates/storageclass.yaml
+---
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

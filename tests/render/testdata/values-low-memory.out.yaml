@@ -193,7 +193,13 @@ data:
         done
       fi
     fi
-    arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
@@ -726,7 +732,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 174380954c56eb1028da3917cdaa550e8bbcb459726e250f5633a9008b0e99b3
+        checksum/config: ebb7062e8dbafaf4fde048c0c733d8aab366cf6530505aa976a508a36f5ced20
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -186,7 +186,13 @@ data:
         done
       fi
     fi
-    arguments+=(--uri "$scheme://$POD_NAME.$domain:6335" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
@@ -725,7 +731,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 742178e350a8ab1c8295cc4afcefd10514f8404f8c9ecd4cda0bba16eb02ca73
+        checksum/config: 5d2e1bec7b28ba4d8f969357812cd993d5fabcb8994c55755aa04310a2b15afb
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

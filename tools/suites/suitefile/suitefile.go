@@ -23,6 +23,8 @@ const Path = "tests/e2e/suites.yaml"
 type Suite struct {
 	Name    string `yaml:"name"`
 	Subject string `yaml:"subject"`
+	// Minutes is how long an ordinary run has taken on two cores, or 0 if that is not measured.
+	Minutes int `yaml:"minutes"`
 	// Tests are names of test functions.
 	Tests []string `yaml:"tests"`
 	// OnRequest keeps the suite out of the list of names.

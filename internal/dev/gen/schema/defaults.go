@@ -12,7 +12,8 @@ type fallback struct {
 	Default  any                 `json:"default,omitempty"`
 	Nullable bool                `json:"nullable,omitempty"`
 	// Entries is true for a map from which a null removes an entry.
-	Entries bool `json:"entries,omitempty"`
+	Entries      bool `json:"entries,omitempty"`
+	EmptyIsUnset bool `json:"emptyIsUnset,omitempty"`
 }
 
 func fallbacks(keys []*Key) map[string]fallback {
@@ -23,9 +24,10 @@ func fallbacks(keys []*Key) map[string]fallback {
 			all[name] = fallback{Keys: fallbacks(k.children)}
 		} else {
 			all[name] = fallback{
-				Default:  k.Default,
-				Nullable: k.Default != nil && slices.Contains(k.JSONTypes, "null"),
-				Entries:  slices.Contains([]string{"labels", "annotations", "strings"}, k.Type),
+				Default:      k.Default,
+				Nullable:     k.Default != nil && slices.Contains(k.JSONTypes, "null"),
+				Entries:      slices.Contains([]string{"labels", "annotations", "strings"}, k.Type),
+				EmptyIsUnset: k.emptyIsUnset,
 			}
 		}
 	}

@@ -49,6 +49,8 @@
 // A map that isn't empty and has no @type is a closed object: its keys are documented one by one and no others are
 // accepted. Nothing can be inferred from an empty map, a list or null, so those need a @type.
 //
+// A key of text whose pattern or words exclude "" accepts it all the same, and the chart takes the default for it.
+//
 // A line "##@ Name" at the left margin starts a section of the table with the top-level key that follows it.
 package schema
 
@@ -90,6 +92,8 @@ type Key struct {
 	notes    annotations
 	schema   *node
 	children []*Key
+	// emptyIsUnset is true if "" has no meaning of its own.
+	emptyIsUnset bool
 }
 
 // Mistyped returns a value of a type that the key does not accept. No type accepts all of text, true and a list.
@@ -108,6 +112,8 @@ func (k Key) Mistyped() any {
 // Values is a parsed and valid values file.
 type Values struct {
 	keys []*Key
+	// official has the paths of the official chart's values.
+	official []string
 }
 
 // Keys parses a values file and returns every key that it declares, in the order of the file, closed objects before
@@ -252,6 +258,7 @@ func (p *parser) describeType(k *Key, value *yamlnode.Node) {
 		p.errorf(k.Line, k.Path, "%w", err)
 		return
 	}
+	k.emptyIsUnset = schema.acceptEmpty()
 	schema.Description = k.Description
 	schema.Default, err = encode(k.Default)
 	if err != nil {
@@ -311,7 +318,7 @@ func (p *parser) sections(keys []*Key) {
 			section, line, empty = strings.TrimSpace(name), i+1, true
 		}
 		if len(keys) > 0 && keys[0].Line == i+1 {
-			(&Values{keys[:1]}).walk(func(k *Key) { k.Section = section })
+			(&Values{keys: keys[:1]}).walk(func(k *Key) { k.Section = section })
 			keys, empty = keys[1:], false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -237,6 +238,22 @@ func (n *node) branch(jsonTypes ...string) *node {
 	return nil
 }
 
+// acceptEmpty lets a schema of text accept "", and reports whether it did not before.
+func (n *node) acceptEmpty() (changed bool) {
+	if !slices.Contains(n.Type, "string") {
+		return false
+	}
+	if n.Enum != nil && !slices.Contains(n.Enum, "") {
+		n.Enum = append(n.Enum, "")
+		changed = true
+	}
+	if matches, err := regexp.MatchString(n.Pattern, ""); err == nil && !matches {
+		n.Pattern += "|^$"
+		changed = true
+	}
+	return changed
+}
+
 // closed returns the schema of an object that has the given keys and no others.
 func closed(keys []*Key) *node {
 	n := &node{Type: types{"object"}, AdditionalProperties: false, Properties: map[string]*node{}}
@@ -260,6 +277,11 @@ func closed(keys []*Key) *node {
 // Schema returns the JSON Schema, its properties in alphabetical order.
 func (v *Values) Schema() ([]byte, error) {
 	root := closed(v.keys)
+	for _, path := range v.official {
+		if err := root.acceptOfficial(path); err != nil {
+			return nil, fmt.Errorf("accepting the official chart's %s: %w", path, err)
+		}
+	}
 	root.Schema = "http://json-schema.org/draft-07/schema#"
 	text, err := encode(root)
 	if err != nil {

@@ -27,6 +27,7 @@ data:
       exec ./qdrant --bootstrap 'http://{{ $name }}-0.{{ $name }}-headless:6335' --uri "http://$HOSTNAME.{{ $name }}-headless:6335"
     fi
   production.yaml: |
+    telemetry_disabled: true
     cluster:
       consensus: {tick_period_ms: 100}
       enabled: true
@@ -62,7 +63,7 @@ metadata:
   name: {{ $name }}
   labels: {{- include "labels" . | nindent 4 }}
 spec:
-  replicas: 3
+  replicas: {{ .Values.replicaCount | default 3 }}
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate

@@ -1,0 +1,35 @@
+{{/* Lines for the notes about values that render, but do not do what they seem to. */}}
+{{- define "qdrant.warnings" -}}
+{{- $v := .Values -}}
+{{- range list "performance" "optimizers" "optimizers_overwrite" "hnsw_index" "wal" "collection" "snapshots_config" "on_disk_payload" }}
+{{- if hasKey $v.config . }}
+Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
+{{- end }}
+{{- end }}
+{{- range list "affinity" "topologySpreadConstraints" "config" }}
+{{- if contains "{{" (get $v . | toJson) }}
+{{ . }} has a template, which this chart does not expand. Write out its result.
+{{- end }}
+{{- end }}
+{{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
+{{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
+the network policy keeps the servers from the bucket of snapshots_storage. Allow it in networkPolicy.extraEgress.
+{{- end }}
+{{- if regexMatch `"--(storage-)?snapshot["=]` (toJson $v.extraArgs) }}
+extraArgs restores a snapshot at every start, so the next one fails or overwrites newer data. Remove it after the first.
+{{- end }}
+{{- if include "qdrant.backup.identityLabels" . }}
+{{- range include "qdrant.backup.jobs" . | fromJsonArray }}
+{{- if not (get .values.serviceAccountAnnotations "azure.workload.identity/client-id") }}
+the {{ .command }} Job has no identity in Azure. Add azure.workload.identity/client-id to backup.{{ if ne .command "backup" }}{{ .command }}.{{ end }}serviceAccountAnnotations.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with include "qdrant.official.pods" . | fromJsonArray | first }}
+{{- $before := dig "resources" "limits" "memory" "" .server }}
+{{- $limit := $v.resources.limits.memory }}
+{{- if and $limit (or (not $before) (lt (include "qdrant.amount" $limit | float64) (include "qdrant.amount" $before | float64))) }}
+resources.limits.memory is {{ $limit }}, and the running pods have {{ $before | default "no limit" }}. Raise it if their data needs more.
+{{- end }}
+{{- end }}
+{{- end }}
