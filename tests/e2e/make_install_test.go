@@ -3,16 +3,20 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"log"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-containerregistry/pkg/registry"
@@ -40,7 +44,8 @@ func TestMakeInstall(t *testing.T) {
 	require.NoError(t, err)
 	const namespace = "make-install"
 	expectDenials(namespace) // `helm uninstall` deletes the Roles before the pods have stopped.
-	home, address := t.TempDir(), localRegistry(t, c)
+	home, pulls := t.TempDir(), &heldPulls{}
+	address := localRegistry(t, c, pulls)
 	run := func(ctx context.Context, script string) (string, error) {
 		command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 		command.Dir = root
@@ -48,7 +53,7 @@ func TestMakeInstall(t *testing.T) {
 			"HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "DOCKER_CONFIG="+home, "PATH="+home+string(os.PathListSeparator)+os.Getenv("PATH"))
 		command.Env = append(command.Env, "ROLLOUT_TIMEOUT="+timeouts.Rollout.String())
 		var said strings.Builder
-		output := io.MultiWriter(&said, t.Output())
+		output := io.MultiWriter(&said, t.Output(), pulls)
 		command.Stdout, command.Stderr = output, output
 		t.Logf("$ %s", script)
 		err := childprocess.Run(ctx, command)
@@ -71,7 +76,7 @@ func TestMakeInstall(t *testing.T) {
 	})
 	evidence.OnFailure(t, c, namespace)
 
-	step(t, "the default profiles do not fit kind", func() { refused("make install", "ebs.csi.aws.com is not installed") })
+	step(t, "the default profiles do not fit kind", func() { refused("make install", "YES=1 does not accept that") })
 	const profiles = "values/values-prod.yaml values/values-hardened.yaml values/values-kind.yaml"
 	const install = `make install VALUES="` + profiles + ` $T/kind.yaml"`
 	step(t, "the plugin writes the values that fit", func() {
@@ -81,6 +86,9 @@ func TestMakeInstall(t *testing.T) {
 	step(t, "make install", func() {
 		assert.Regexp(t, `Phase: +Succeeded`, works(install))
 		assert.Contains(t, works(`kubectl shepherd status -n "$NAMESPACE"`), "q-qdrant-2")
+	})
+	step(t, "vector and curl reach it through a port-forward", func() {
+		assert.Contains(t, works(throughPortForward), `{"count":1}`)
 	})
 	step(t, "a second run keeps the values, the keys and the pods", func() {
 		before := podsAndKeys(t, c, namespace)
@@ -92,6 +100,54 @@ func TestMakeInstall(t *testing.T) {
 		refused("make install", "docs/operations/uninstall.md")
 		works(`kubectl delete secret qdrant-keys -n "$NAMESPACE"`)
 		refused(install, "is of an earlier release")
+	})
+}
+
+// throughPortForward is "Connect" of docs/install.md, on free ports.
+const throughPortForward = `
+export QDRANT_API_KEY=$(kubectl -n "$NAMESPACE" get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}')
+kubectl -n "$NAMESPACE" get configmap q-qdrant-trust -o go-template='{{index .data "ca.crt"}}' >"$T/ca.crt"
+kubectl -n "$NAMESPACE" port-forward service/q-qdrant-proxy :6333 :6334 >"$T/forward" &
+trap "kill $!" EXIT
+until grep -qs -- '-> 6334' "$T/forward"; do kill -0 $!; sleep 0.2; done
+port() { sed -n "s/.*127.0.0.1:\([0-9]*\) -> $1/\1/p" "$T/forward"; }
+echo '{"id": 1, "vector": [1, 0]}' >"$T/one.jsonl"
+go run ./client/cmd/vector load "$T/one.jsonl" --collection one --target "localhost:$(port 6334)" --ca "$T/ca.crt" --server-name q-qdrant-proxy
+curl -sS --noproxy '*' --cacert "$T/ca.crt" --resolve "q-qdrant-proxy:$(port 6333):127.0.0.1" --header "api-key: $QDRANT_API_KEY" \
+  --header 'content-type: application/json' --data '{}' "https://q-qdrant-proxy:$(port 6333)/collections/one/points/count"
+`
+
+// heldPulls refuses the nodes until the output of make install has said that they cannot pull.
+type heldPulls struct{ reported atomic.Bool }
+
+func (h *heldPulls) Write(output []byte) (int, error) {
+	if bytes.Contains(output, []byte("cannot be pulled")) {
+		h.reported.Store(true)
+	}
+	return len(output), nil
+}
+
+func (h *heldPulls) guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !h.reported.Load() {
+			http.Error(w, "the package is private", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func withImmutableTags(next http.Handler) http.Handler {
+	var pushed sync.Map
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		isTag := strings.Contains(r.URL.Path, "/manifests/") && !strings.Contains(r.URL.Path, "sha256:")
+		if isTag && r.Method == http.MethodPut {
+			if _, again := pushed.LoadOrStore(r.URL.Path, true); again {
+				http.Error(w, "the tag is immutable", http.StatusBadRequest)
+				return
+			}
+		}
+		next.ServeHTTP(w, r)
 	})
 }
 
@@ -112,14 +168,14 @@ func podsAndKeys(t *testing.T, c *cluster.Cluster, namespace string) map[string]
 
 // localRegistry starts a registry on loopback, and has the nodes pull that name through the gateway of their network, as
 // kind's guide to local registries does.
-func localRegistry(t *testing.T, c *cluster.Cluster) string {
+func localRegistry(t *testing.T, c *cluster.Cluster, pulls *heldPulls) string {
 	t.Helper()
 	workers, err := c.Workers(t.Context())
 	require.NoError(t, err)
 	gateway, err := exec.CommandContext(t.Context(), "docker", "inspect", "--format", "{{.NetworkSettings.Networks.kind.Gateway}}", workers[0].Name).Output()
 	require.NoError(t, err)
 	handler := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
-	local, forNodes := httptest.NewServer(handler), httptest.NewUnstartedServer(handler)
+	local, forNodes := httptest.NewServer(withImmutableTags(handler)), httptest.NewUnstartedServer(pulls.guard(handler))
 	t.Cleanup(local.Close)
 	require.NoError(t, forNodes.Listener.Close())
 	forNodes.Listener, err = net.Listen("tcp", net.JoinHostPort(strings.TrimSpace(string(gateway)), "0"))

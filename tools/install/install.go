@@ -27,6 +27,8 @@ type installer struct {
 	cluster kubeContext
 	// directory is temporary. It has the values and the published chart.
 	directory string
+	// confirm asks the user a question.
+	confirm func(ctx context.Context, question string) bool
 }
 
 func (i installer) run(ctx context.Context) error {
@@ -35,7 +37,7 @@ func (i installer) run(ctx context.Context) error {
 		return err
 	}
 	fmt.Print("\n" + p.text(i.options, i.cluster))
-	if !i.yes && !confirmed(ctx) {
+	if !i.yes && !i.confirm(ctx, "Continue?") {
 		return errors.New("nothing was changed")
 	}
 	chart, err := i.publish(ctx, p.platforms)
@@ -46,7 +48,7 @@ func (i installer) run(ctx context.Context) error {
 		return err
 	}
 	fmt.Println("\nInstalling the chart")
-	if err := i.upgrade(ctx, os.Stdout, chart, p.values); err != nil {
+	if err := i.diagnosed(ctx, func() error { return i.upgrade(ctx, os.Stdout, chart, p.values) }); err != nil {
 		return err
 	}
 	if err := i.awaitRollout(ctx); err != nil {
@@ -56,6 +58,7 @@ func (i installer) run(ctx context.Context) error {
 	if err := i.helm(ctx, os.Stdout, "test", i.release, "--logs", "--hide-notes"); err != nil {
 		return err
 	}
+	i.warnOfZones(ctx, p)
 	fmt.Printf("\nThe release %s is ready. After `make plugin`, this shows its status:\n", i.release)
 	fmt.Printf("  kubectl shepherd status --context %s --namespace %s\n", i.cluster.name, i.namespace)
 	return nil
@@ -83,7 +86,7 @@ func (i installer) plan(ctx context.Context) (plan, error) {
 	if err != nil {
 		return p, err
 	}
-	if err := i.check(os.Stdout, p, cluster); err != nil {
+	if p, err = i.check(ctx, os.Stdout, p, cluster); err != nil {
 		return p, err
 	}
 	// The chart refuses wrong values here, before anything is compiled.
@@ -117,30 +120,6 @@ func (i installer) chooseValues(ctx context.Context) (plan, error) {
 	return p, err
 }
 
-func (i installer) check(out io.Writer, p plan, cluster preflight.Cluster) error {
-	report, err := preflight.Check(p.values, cluster)
-	if err != nil {
-		return err
-	}
-	if p.existing != nil {
-		report = report.WithoutValues()
-	}
-	_, _ = io.WriteString(out, report.Text())
-	if report.Passed() || i.ignorePreflight {
-		return nil
-	}
-	const unmet = "the cluster does not meet all needs, so nothing was changed. IGNORE_PREFLIGHT=1 continues all the same."
-	if p.existing != nil {
-		return errors.New(unmet + "\nOtherwise, change the cluster")
-	}
-	return fmt.Errorf(`%s
-Change the cluster, or write the values above into a file, review it, and install with it:
-  make plugin
-  kubectl shepherd preflight --context %s --namespace %s -f %s --output values > my-cluster.yaml
-  make install OCI_REGISTRY=%s CONTEXT=%[2]s NAMESPACE=%[3]s RELEASE_NAME=%[6]s VALUES="%[7]s my-cluster.yaml"`,
-		unmet, i.cluster.name, i.namespace, strings.Join(p.files, " -f "), i.registry, i.release, strings.Join(p.files, " "))
-}
-
 func (i installer) planKeys(ctx context.Context, p plan) (keysPlan, error) {
 	core, exists := i.cluster.api.CoreV1(), false
 	if secret := keysSecret(i.release, p.settings); secret != "" {
@@ -171,8 +150,8 @@ func (i installer) claims(ctx context.Context) ([]string, error) {
 }
 
 // confirmed takes Ctrl-C and the end of the input for no.
-func confirmed(ctx context.Context) bool {
-	fmt.Print("Continue? [y/N] ")
+func confirmed(ctx context.Context, question string) bool {
+	fmt.Print(question + " [y/N] ")
 	answers := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')

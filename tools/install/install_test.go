@@ -235,7 +235,7 @@ func TestOnlyANewReleaseIsToldToChangeItsValues(t *testing.T) {
 	values := parse[preflight.Values](t, "{podAntiAffinity: hard, resources: {requests: {memory: 16Gi}}}")
 	for _, existing := range []*release{nil, {}} {
 		var out strings.Builder
-		err := installer{}.check(&out, plan{existing: existing, values: values}, cluster)
+		_, err := installer{}.check(t.Context(), &out, plan{existing: existing, values: values}, cluster)
 		require.ErrorContains(t, err, "IGNORE_PREFLIGHT=1")
 		said := out.String() + err.Error()
 		assert.Contains(t, said, "add nodes")

@@ -74,5 +74,5 @@ func run() error {
 	defer func() { _ = os.RemoveAll(directory) }()
 	ctx, stop := commandline.UntilSignal(context.Background())
 	defer stop()
-	return installer{options: o, cluster: cluster, directory: directory}.run(ctx)
+	return installer{options: o, cluster: cluster, directory: directory, confirm: confirmed}.run(ctx)
 }

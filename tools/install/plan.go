@@ -196,6 +196,10 @@ func (p plan) text(o options, cluster kubeContext) string {
 	if p.existing == nil {
 		line("release", "install "+o.release)
 		line("values", strings.Join(p.files, " "))
+		line("storage", p.settings.Storage())
+		if missing := p.missingProtections(); missing != "" {
+			line("WARNING", "the release has no "+missing+". VALUES replaces "+strings.Join(valuesFiles(nil, nil), " and ")+", so name them first to keep them")
+		}
 		return text.String()
 	}
 	line("release", fmt.Sprintf("upgrade %s; pods restart one at a time if the image or their settings change", o.release))
@@ -204,4 +208,17 @@ func (p plan) text(o options, cluster kubeContext) string {
 		line("changes", change)
 	}
 	return text.String()
+}
+
+// missingProtections names what the default profiles would give a new release.
+func (p plan) missingProtections() string {
+	var missing []string
+	if !p.settings.Shepherd.Enabled {
+		missing = append(missing, "shepherd")
+	}
+	leaves := p.values.Leaves()
+	if leaves["tls.mode"] != `"strict"` && leaves["tls.enabled"] != "true" {
+		missing = append(missing, "TLS, which cannot be added later")
+	}
+	return strings.Join(missing, " and no ")
 }
