@@ -191,9 +191,9 @@ func TestContinuingWithARepairedFile(t *testing.T) {
 	writeLines(t, path, broken)
 	a := d.run(append(load, "--restart")...)
 	assert.Equal(t, commandline.ExitFailed, a.code)
-	assert.Contains(t, a.err, "row 20 (id 21): 3 dimensions instead of 4; 20 rows are loaded: repair the file, and the same command with --continue instead of --restart continues there\n")
+	assert.Contains(t, a.err, "row 20 (id 21): 3 dimensions instead of 4; 20 rows are loaded: repair the file, and the same command with --continue instead of --restart continues there; --skip-bad-rows")
 	a = d.run(load...)
-	assert.Contains(t, a.err, "20 rows are loaded: repair the file, and the same command with --continue continues there\n")
+	assert.Contains(t, a.err, "20 rows are loaded: repair the file, and the same command with --continue continues there; --skip-bad-rows")
 
 	writeLines(t, path, rows)
 	a = d.run(load...)
@@ -210,7 +210,7 @@ func TestContinuingWithARepairedFile(t *testing.T) {
 	content, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(string(content), `"id":21,`, `"id":5,`, 1)), 0o600))
-	assert.Contains(t, d.run(load...).err, "an earlier document has the same; 20 rows are loaded: repair the file, and the same command with --continue continues there\n")
+	assert.Contains(t, d.run(load...).err, "an earlier document has the same; 20 rows are loaded: repair the file, and the same command with --continue continues there; --skip-bad-rows")
 }
 
 func TestRestartedLoadTellsHowItContinues(t *testing.T) {
