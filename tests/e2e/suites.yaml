@@ -70,6 +70,7 @@ suites:
     uses: []
   - name: partitions
     subject: a pod that is cut off from its peers, with the fence and without
+    minutes: 10
     tests: [TestPartitions]
     uses: []
   - name: losses
@@ -115,6 +116,7 @@ suites:
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
+    minutes: 19
     defaultPeriods: true
     tests: [TestProxy, TestTLS, TestManualRestart]
     needs: [nginx]

@@ -76,7 +76,7 @@ func TestEveryOfficialNameIsRefusedWithOurs(t *testing.T) {
 	refusal := chart.RenderErr(t, string(text))
 	for path, remedy := range remedies {
 		assert.ErrorContains(t, refusal, path+": is a value of the official chart; "+strings.ReplaceAll(remedy, "`", ""))
-		assert.True(t, strings.Contains(string(page), "| "+path+" | "+remedy+" |"), "the page lacks %s", path)
+		assert.Contains(t, string(page), "| "+path+" | "+remedy+" |")
 	}
 }
 
