@@ -130,8 +130,12 @@ func (c *Cluster) start(ctx context.Context, directory string, n int) error {
 		if err := s.Start(ctx); err != nil {
 			return err
 		}
+		// Raft drops the next join while the promotion of this peer to a voter is pending.
+		if err := c.AwaitReady(ctx); err != nil {
+			return err
+		}
 	}
-	return c.AwaitReady(ctx)
+	return nil
 }
 
 // Close kills all servers. Their directories stay.
