@@ -39,6 +39,8 @@ type capacity struct {
 	servers  []*qdrantprocess.Server
 	queries  []string
 	recorded plan.SearchReplicas
+	// holders is the number of pods on which the shards are placed.
+	holders int
 }
 
 // BenchmarkCapacity measures the searches a second of 3 to 10 pods with equal CPU limits. It needs Linux.
@@ -71,7 +73,8 @@ func BenchmarkCapacity(b *testing.B) {
 func startCapacity(b *testing.B) *capacity {
 	b.Helper()
 	objects := chart.Render(b, "performance: {optimizerCpuBudget: 0}", chart.Over("values-prod.yaml"))
-	c := &capacity{B: b, servers: objects.StartServers(b, 10).Servers}
+	// With the usual tick, the pauses of so low a CPU limit cause elections.
+	c := &capacity{B: b, servers: objects.StartServers(b, 10, "QDRANT__CLUSTER__CONSENSUS__TICK_PERIOD_MS=400").Servers}
 	db, err := workload.Connect(c.servers[0].GRPC(), "", nil)
 	require.NoError(b, err)
 	defer func() { _ = db.Close() }()
@@ -120,6 +123,7 @@ func (c *capacity) settled() (state topology.ClusterState) {
 
 // place carries out shepherd's plan for a number of pods. The other peers are drained, and stay members.
 func (c *capacity) place(pods int) {
+	c.holders = pods
 	state := c.settled()
 	goal := plan.Goal{
 		Strategy: plan.Count, Repair: true, Targets: map[clusterapi.PeerID]bool{}, Leaving: map[clusterapi.PeerID]bool{},
@@ -145,7 +149,7 @@ func (c *capacity) place(pods int) {
 	}
 }
 
-// rate returns the searches a second of six clients for each pod, which take the addresses in turn.
+// rate returns the searches a second of six clients for each pod with shards, which take the addresses in turn.
 func (c *capacity) rate(pods int, urls ...string) float64 {
 	ctx, stop := context.WithCancel(c.Context())
 	var running sync.WaitGroup
@@ -155,7 +159,7 @@ func (c *capacity) rate(pods int, urls ...string) float64 {
 		running.Go(func() { c.throttle(ctx, server) })
 	}
 	var sent, answered atomic.Int64
-	for range 6 * pods {
+	for range 6 * c.holders {
 		running.Go(func() {
 			for ctx.Err() == nil {
 				n := int(sent.Add(1))
