@@ -151,6 +151,7 @@ func (c *capacity) place(pods int) {
 
 // rate returns the searches a second of six clients for each pod with shards, which take the addresses in turn.
 func (c *capacity) rate(pods int, urls ...string) float64 {
+	c.awaitIdle()
 	ctx, stop := context.WithCancel(c.Context())
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -163,8 +164,9 @@ func (c *capacity) rate(pods int, urls ...string) float64 {
 		running.Go(func() {
 			for ctx.Err() == nil {
 				n := int(sent.Add(1))
-				c.send(http.MethodPost, urls[n%len(urls)]+"/collections/c/points/query", `{"query": `+c.queries[n%len(c.queries)]+`}`)
-				answered.Add(1)
+				if c.search(urls[n%len(urls)], c.queries[n%len(c.queries)]) {
+					answered.Add(1)
+				}
 			}
 		})
 	}
@@ -172,6 +174,31 @@ func (c *capacity) rate(pods int, urls ...string) float64 {
 	before := answered.Load()
 	<-time.After(rowLength)
 	return float64(answered.Load()-before) / rowLength.Seconds()
+}
+
+// search logs a failure, which does not count: a suspended server can close a connection just as it is used again.
+func (c *capacity) search(url, query string) bool {
+	answer, err := resttest.SendJSON(c.Context(), "", http.MethodPost, url+"/collections/c/points/query", `{"query": `+query+`}`)
+	if err != nil || answer.StatusCode != http.StatusOK {
+		c.Logf("a search has failed: %v %s", err, answer.Text)
+		return false
+	}
+	return true
+}
+
+// awaitIdle keeps the optimizations that follow a transfer out of the measurement.
+func (c *capacity) awaitIdle() {
+	const window, idleCores = 2 * time.Second, 0.3
+	began := time.Now()
+	require.NoError(c, wait.Until(c.Context(), "idle servers", wait.Options{}, func(context.Context) error {
+		before := c.cpuSeconds(c.servers...)
+		<-time.After(window)
+		if cores := (c.cpuSeconds(c.servers...) - before) / window.Seconds(); cores > idleCores {
+			return fmt.Errorf("they use %.1f cores", cores)
+		}
+		return nil
+	}))
+	c.Logf("idle after %s, with %d replicas of the first shard", time.Since(began).Round(time.Second), len(c.settled().Collections[0].Shards[0].Replicas))
 }
 
 // throttle suspends a server while it has used more than its CPU limit. Unlike a cgroup, that needs no privileges.
