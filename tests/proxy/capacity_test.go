@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -56,6 +57,7 @@ func BenchmarkCapacity(b *testing.B) {
 	}
 	for _, pods := range []int{4, 6, 10} {
 		c.place(pods)
+		require.Len(b, c.settled().Collections[0].Shards[0].Replicas, pods)
 		b.Logf("production, %d pods: %.2f, %.0f CPU ms a write", pods, c.rate(pods, c.urls(pods)...)/three, c.writeCost(pods))
 	}
 
@@ -124,13 +126,24 @@ func (c *capacity) settled() (state topology.ClusterState) {
 // place carries out shepherd's plan for a number of pods. The other peers are drained, and stay members.
 func (c *capacity) place(pods int) {
 	c.holders = pods
+	// The planner balances and adds search replicas only after a drain.
+	c.reconcile(pods)
+	c.reconcile(pods)
+}
+
+func (c *capacity) reconcile(pods int) {
 	state := c.settled()
 	goal := plan.Goal{
 		Strategy: plan.Count, Repair: true, Targets: map[clusterapi.PeerID]bool{}, Leaving: map[clusterapi.PeerID]bool{},
 		Search: plan.SearchGoal{Wanted: pods > 3, MayAdd: true, Memory: 16 << 30, Replicas: c.recorded},
 	}
 	for _, m := range state.Members {
-		goal.Targets[m.ID], goal.Leaving[m.ID] = m.Ordinal < pods, m.Ordinal >= pods
+		hasReplica := func(s topology.Shard) bool { _, has := s.On(m.ID); return has }
+		if m.Ordinal < pods {
+			goal.Targets[m.ID] = true
+		} else if slices.ContainsFunc(state.Collections[0].Shards, hasReplica) {
+			goal.Leaving[m.ID] = true
+		}
 	}
 	goal.Running = goal.Leaving
 	whole, _ := plan.Ahead(state, goal)
@@ -189,7 +202,6 @@ func (c *capacity) search(url, query string) bool {
 // awaitIdle keeps the optimizations that follow a transfer out of the measurement.
 func (c *capacity) awaitIdle() {
 	const window, idleCores = 2 * time.Second, 0.3
-	began := time.Now()
 	require.NoError(c, wait.Until(c.Context(), "idle servers", wait.Options{}, func(context.Context) error {
 		before := c.cpuSeconds(c.servers...)
 		<-time.After(window)
@@ -198,7 +210,6 @@ func (c *capacity) awaitIdle() {
 		}
 		return nil
 	}))
-	c.Logf("idle after %s, with %d replicas of the first shard", time.Since(began).Round(time.Second), len(c.settled().Collections[0].Shards[0].Replicas))
 }
 
 // throttle suspends a server while it has used more than its CPU limit. Unlike a cgroup, that needs no privileges.
