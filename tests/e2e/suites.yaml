@@ -39,6 +39,7 @@ suites:
     uses: []
   - name: install
     subject: the way from a clone to a tested release with `make install`, the preflight and the plugin
+    minutes: 5
     tests: [TestMakeInstall]
     needs: [nginx]
     uses: []
@@ -105,6 +106,7 @@ suites:
       - "q-shepherd: update secrets"
   - name: adoption
     subject: taking over another chart's release, and what is left after an uninstall
+    minutes: 13
     tests: [TestAdoption, TestOnePodIsAdopted, TestSmallNode, TestUninstall, TestShepherdEndings]
     uses:
       - "q-qdrant-keys: create secrets"
