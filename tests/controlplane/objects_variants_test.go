@@ -68,6 +68,7 @@ func hostile() map[string]variant {
 		"nothing that can be left out":      {values: leastValues},
 		"zeros":                             {values: zeroValues},
 		"a PodMonitor":                      {values: `{schedulerName: nobody, shepherd: {enabled: true, image: {repository: example.org/shepherd}}, metrics: {podMonitor: {enabled: true}}}`},
+		"a VolumeSnapshotClass":             {values: `{schedulerName: nobody, shepherd: {enabled: true, image: {repository: r}}, volumeSnapshots: {enabled: true, createClass: true}}`},
 		"no image of shepherd":              {values: `{schedulerName: nobody, shepherd: {enabled: true}}`},
 		"no replica":                        variantOf(0),
 		"one replica":                       variantOf(1),
