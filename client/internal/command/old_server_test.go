@@ -1,12 +1,10 @@
 package command
 
 import (
-	"net"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -47,11 +45,7 @@ func startOldServer(t *testing.T, version string) string {
 		}
 		return stream.SendMsg(answers[method])
 	}))
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	go func() { _ = server.Serve(listener) }()
-	t.Cleanup(server.Stop)
-	return listener.Addr().String()
+	return serveGRPC(t, server)
 }
 
 func TestAnOldServerIsRead(t *testing.T) {

@@ -2,12 +2,14 @@ package command
 
 import (
 	"encoding/json"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -69,4 +71,14 @@ func resultOf[T any](d desk, text string) (result T) {
 	d.t.Helper()
 	require.NoError(d.t, json.Unmarshal([]byte(d.does(strings.Fields(text+" --output json")...)), &result))
 	return result
+}
+
+// serveGRPC runs a mock on loopback until the test ends, and returns its address.
+func serveGRPC(t *testing.T, server *grpc.Server) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(server.Stop)
+	return listener.Addr().String()
 }

@@ -1,12 +1,10 @@
 package command
 
 import (
-	"net"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -33,11 +31,7 @@ func forwardWith(t *testing.T, to *grpc.ClientConn, change func(*qdrant.Collecti
 		}
 		return stream.SendMsg(response)
 	}))
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	go func() { _ = server.Serve(listener) }()
-	t.Cleanup(server.Stop)
-	return listener.Addr().String()
+	return serveGRPC(t, server)
 }
 
 func TestSettingsOfANewerServerAreNamed(t *testing.T) {
