@@ -199,11 +199,16 @@ it.
 {{- if eq .metadata.name (include "qdrant.fullname" $) }}
 {{- range .spec.template.spec.containers }}
 {{- if eq .name "qdrant" }}
-{{- include "qdrant.tagVersion" (regexFind ":[^:/@]+(@.*)?$" .image | trimPrefix ":") }}
+{{- include "qdrant.imageVersion" .image }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The version in the tag of an image reference, or empty. Usage: {{ include "qdrant.imageVersion" .image }} */}}
+{{- define "qdrant.imageVersion" -}}
+{{- include "qdrant.tagVersion" (regexFind ":[^:/@]+(@.*)?$" . | trimPrefix ":") }}
 {{- end }}
 
 {{/*

@@ -37,6 +37,7 @@ mounts by path. Their StatefulSet is deleted before the upgrade.
 {{- end -}}
 {{- end -}}
 
+{{- $live := include "qdrant.config.live" . -}}
 {{- $pods := include "qdrant.official.pods" . | fromJsonArray -}}
 {{- if include "qdrant.official.adopting" . -}}
 {{- if not $pods -}}
@@ -45,13 +46,13 @@ mounts by path. Their StatefulSet is deleted before the upgrade.
 {{- if eq (toString $v.auth.existingSecret) (print (include "qdrant.fullname" .) "-apikey") -}}
 {{- $wrong = append $wrong "auth.existingSecret: Helm deletes that Secret with the official chart; use a copy with another name" -}}
 {{- end -}}
-{{- if ne (include "qdrant.config.live" . | fromYaml | dig "cluster" "p2p" "port" 6335 | int) 6335 -}}
+{{- if ne ($live | fromYaml | dig "cluster" "p2p" "port" 6335 | int) 6335 -}}
 {{- $wrong = append $wrong "config.cluster.p2p.port: the peers know each other by another port than 6335; use vector migrate into a new release" -}}
 {{- end -}}
-{{- if and (include "qdrant.config.live" . | fromYaml | dig "service" "enable_tls" false) (ne $v.tls.mode "strict") -}}
+{{- if and ($live | fromYaml | dig "service" "enable_tls" false) (ne $v.tls.mode "strict") -}}
 {{- $wrong = append $wrong "tls.mode: the running servers have TLS, which these values would turn off; set it to strict, with tls.existingSecret and tls.p2p" -}}
 {{- end -}}
-{{- else if and .Release.IsUpgrade (not (include "qdrant.config.live" .)) -}}
+{{- else if and .Release.IsUpgrade (not $live) -}}
 {{- /* qdrant.formerName needs the StatefulSet. */ -}}
 {{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
 {{- $own := eq (dig "labels" "app.kubernetes.io/instance" "" .metadata) $.Release.Name -}}
@@ -64,7 +65,7 @@ mounts by path. Their StatefulSet is deleted before the upgrade.
 {{- $needed := 0 -}}
 {{- range $pod := $pods -}}
 {{- $needed = max $needed (add1 (atoi .ordinal)) -}}
-{{- $running := include "qdrant.tagVersion" (regexFind ":[^:/@]+(@.*)?$" .server.image | trimPrefix ":") -}}
+{{- $running := include "qdrant.imageVersion" .server.image -}}
 {{- $new := include "qdrant.serverVersion" $ -}}
 {{- if not $running -}}
 {{- if ne .server.image (include "qdrant.image" $) -}}
@@ -91,7 +92,7 @@ mounts by path. Their StatefulSet is deleted before the upgrade.
 {{- end -}}
 
 {{- $keyVariable := "QDRANT__SERVICE__API_KEY" -}}
-{{- $hasKey := or (hasKey .mounts "/qdrant/config/local.yaml") (contains $keyVariable (toJson .server.env)) (include "qdrant.config.live" $ | fromYaml | dig "service" "api_key" "") -}}
+{{- $hasKey := or (hasKey .mounts "/qdrant/config/local.yaml") (contains $keyVariable (toJson .server.env)) ($live | fromYaml | dig "service" "api_key" "") -}}
 {{- $keepsKey := or $v.auth.existingSecret (contains $keyVariable (toJson $v.extraEnv)) -}}
 {{- if and $hasKey (not $keepsKey) -}}
 {{- $wrong = append $wrong "auth.existingSecret: the running servers have an API key, which these values would drop; set it to a Secret with that key" -}}
