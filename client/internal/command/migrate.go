@@ -126,10 +126,10 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 		}
 	}
 	for _, p := range m.pairs {
+		m.findLeftoverAliases(p.plan)
 		if p.plan.State.needsCopy() {
 			continue
 		}
-		m.findLeftoverAliases(p.plan)
 		if err := p.compare(ctx); err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func (m *migration) findLeftovers(ctx context.Context, ofSource []string) error 
 }
 
 func (m *migration) findLeftoverAliases(plan collectionPlan) {
-	if m.noAliases || plan.State != finishedCopy {
+	if m.noAliases || plan.State == foreignCollection {
 		return
 	}
 	for _, alias := range aliasesOf(plan.Collection, m.destinationAliases) {

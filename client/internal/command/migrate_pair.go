@@ -37,8 +37,9 @@ func (m *migration) openPair(ctx context.Context, name string) (*pair, error) {
 	if err != nil {
 		return nil, fmt.Errorf("at the source: %w", err)
 	}
-	if err := checkRewritable(name, from.dense()); err != nil {
-		return nil, err
+	if from.losesPrecision() {
+		return nil, fmt.Errorf("collection %s has the datatype turbo4, so its copy would never be equal: "+
+			"move it with shepherd backup and restore, and name only the other collections", name)
 	}
 	peers, err := peersOf(ctx, m.source, name)
 	if err != nil {

@@ -119,17 +119,6 @@ func doubtOf(info *qdrant.CollectionInfo) string {
 	return ""
 }
 
-// checkRewritable refuses vectors that the server would quantize a second time.
-func checkRewritable(collection string, dense map[string]*qdrant.VectorParams) error {
-	for name, params := range dense {
-		if params.GetDatatype() == qdrant.Datatype_Turbo4 {
-			return fmt.Errorf("the vector %q of collection %s has the datatype turbo4, which changes when it is written again: "+
-				"move that collection with shepherd backup and restore, and name only the others", name, collection)
-		}
-	}
-	return nil
-}
-
 // vectorLayout describes what two collections must have in common to hold the same points.
 func vectorLayout(info *qdrant.CollectionInfo) string {
 	var parts []string

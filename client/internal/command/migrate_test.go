@@ -32,6 +32,19 @@ func TestASourceThatFailsDeletesNothing(t *testing.T) {
 	assert.Equal(t, "3\n", to.does("query", "docs", "--count"))
 }
 
+func TestAnUnfinishedCopyWithASurplusAliasIsNotEqual(t *testing.T) {
+	from, to := startInProcess(t), startInProcess(t)
+	writeText(t, "a.csv", "id,vector\n1,[1 2]\n2,[1 3]\n3,[1 4]\n")
+	from.line("load a.csv --collection docs")
+	migrate := "migrate --page-size 1 --to " + to.target
+	release := from.cluster.Servers()[0].FailCalls(qdranttest.CallFault{Method: "Scroll", After: 2, Code: codes.PermissionDenied})
+	from.refuses(migrate, "the same command continues")
+	release()
+	require.NoError(t, to.db.Alias(t.Context(), "live", "docs"))
+
+	from.refuses(migrate+" --delete --yes", "(?s)has the alias live.*not equal")
+}
+
 func TestAMigrationKeepsEveryKindOfPoint(t *testing.T) {
 	from, to := startServer(t), startServer(t, "QDRANT__STORAGE__COLLECTION__REPLICATION_FACTOR=2")
 	from.rest("PUT", "/collections/shepherd-tokens", `{}`)
@@ -86,4 +99,6 @@ func TestAMigrationKeepsEveryKindOfPoint(t *testing.T) {
 	from.refuses(migrate+" --delete --yes", "(?s)has the collection gone.*has the alias live.*not equal")
 	from.rest("PUT", "/collections/lossy", `{"vectors": {"size": 64, "distance": "Dot", "datatype": "turbo4"}}`)
 	from.refuses(migrate, "turbo4.*nothing was changed")
+	assert.Contains(t, from.line("copy lossy rewritten"), "turbo4, which changes")
+	assert.Contains(t, from.line("export lossy lossy.jsonl"), "turbo4, which changes")
 }

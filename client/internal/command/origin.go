@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/qdrant/go-client/qdrant"
+
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -32,8 +34,21 @@ func openOrigin(ctx context.Context, s *settings, db *vector.DB, name, filter st
 	if !vector.DeferredSince(o.info.Raw).IsZero() {
 		s.note("a load into collection %s has not finished, so it may be incomplete", name)
 	}
+	if o.losesPrecision() {
+		s.note("collection %s has the datatype turbo4, which changes vectors that are written again; a backup keeps them exactly", name)
+	}
 	o.filter, err = filterFor(ctx, filter, o.c, o.info)
 	return o, err
+}
+
+// losesPrecision reports whether a server would quantize the vectors a second time.
+func (o *origin) losesPrecision() bool {
+	for _, params := range o.dense() {
+		if params.GetDatatype() == qdrant.Datatype_Turbo4 {
+			return true
+		}
+	}
+	return false
 }
 
 // pageSize lowers the default of --page-size for multi-vectors, of which one may have a megabyte.

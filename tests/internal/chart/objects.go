@@ -57,7 +57,7 @@ var kinds = map[metav1.TypeMeta]func() metav1.Object{
 	{APIVersion: "monitoring.coreos.com/v1", Kind: "PrometheusRule"}:                          func() metav1.Object { return &monitoringv1.PrometheusRule{} },
 	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "HTTPRoute"}:                           func() metav1.Object { return &gatewayv1.HTTPRoute{} },
 	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "BackendTLSPolicy"}:                    func() metav1.Object { return &gatewayv1.BackendTLSPolicy{} },
-	// The modules of these two would add many others. tests/controlplane holds them to their definitions.
+	// The modules of the unstructured kinds would add many others. tests/controlplane holds them to their definitions.
 	{APIVersion: "networking.istio.io/v1", Kind: "DestinationRule"}:         func() metav1.Object { return &unstructured.Unstructured{} },
 	{APIVersion: "snapshot.storage.k8s.io/v1", Kind: "VolumeSnapshotClass"}: func() metav1.Object { return &unstructured.Unstructured{} },
 	{APIVersion: "cert-manager.io/v1", Kind: "Certificate"}:                 func() metav1.Object { return &unstructured.Unstructured{} },
