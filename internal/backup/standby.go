@@ -32,8 +32,8 @@ func readRegion(ctx context.Context, m clusterclient.Majority, configs map[strin
 	}
 	follows := slices.ContainsFunc(slices.Collect(maps.Values(configs)), marks.IsFollowed)
 	if !follows {
-		fenced, err := m.Leader.Metadata(ctx, marks.Fenced)
-		return region{frozen: fenced == "true"}, err
+		readOnly, err := m.Leader.Metadata(ctx, marks.ReadOnly)
+		return region{frozen: readOnly == "true"}, err
 	}
 	value, err := m.Leader.Metadata(ctx, marks.Uncopied)
 	exists := func(name string) bool { return configs[name] != nil }

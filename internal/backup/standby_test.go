@@ -166,7 +166,7 @@ func TestACollectionWithoutACopyMakesABackupPartial(t *testing.T) {
 func TestAFormerPrimaryIsNoCurrentCopy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		fenced         string
+		readOnly       string
 		follows, dated bool
 	}{
 		"a primary":         {"false", false, true},
@@ -175,7 +175,7 @@ func TestAFormerPrimaryIsNoCurrentCopy(t *testing.T) {
 	} {
 		f := newFollowed(t)
 		f.cluster.Add("own")
-		f.cluster.Metadata["shepherd-standby-fenced-v1"] = c.fenced
+		f.cluster.Metadata["shepherd-standby-fenced-v1"] = c.readOnly
 		if c.follows {
 			f.storeRecord()
 		}

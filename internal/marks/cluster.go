@@ -7,8 +7,8 @@ import (
 
 // Keys in the metadata of a cluster that both the standby and backups read.
 const (
-	// Fenced is "true" while no proxy passes writes.
-	Fenced = "shepherd-standby-fenced-v1"
+	// ReadOnly is "true" while no proxy passes writes.
+	ReadOnly = "shepherd-standby-fenced-v1"
 	// Uncopied has names of the primary's collections as a JSON text, among them all that the standby lacks. It means
 	// nothing in a cluster without copies.
 	Uncopied = "shepherd-standby-uncopied-v1"

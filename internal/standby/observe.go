@@ -34,7 +34,7 @@ const (
 	// phaseKey is written by the follower.
 	phaseKey = "shepherd-standby-v1"
 	// gateKey is written by tend's WriteGate.
-	gateKey = marks.Fenced
+	gateKey = marks.ReadOnly
 	// reportKey is written by tend's WriteGate too. It has the Report, as a JSON text.
 	reportKey = "shepherd-standby-report-v1"
 )

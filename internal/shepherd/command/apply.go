@@ -77,7 +77,7 @@ func (o *changeFlags) addFlags(f *flags) {
 	f.BoolVar(&o.plan, "plan", false, "show what would change, and change nothing")
 }
 
-// peers returns a function that finds the peers. Unless this is a plan, it fails while the cluster is fenced.
+// peers returns a function that finds the peers. Unless this is a plan, it fails while the cluster is read-only.
 func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Peers, error), error) {
 	cluster, err := o.servers(s, kube.Names{StatefulSet: o.statefulSet})
 	return func(ctx context.Context) (clusterclient.Peers, error) {
@@ -85,7 +85,7 @@ func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Pe
 		if err != nil || o.plan {
 			return peers, err
 		}
-		return peers, standby.CheckNotFenced(ctx, peers.First())
+		return peers, standby.CheckWritable(ctx, peers.First())
 	}, err
 }
 

@@ -135,16 +135,16 @@ func TestWhichCommandsDeletePoints(t *testing.T) {
 	assert.Empty(t, s.Changes(""))
 }
 
-func TestAFencedClusterIsNotChanged(t *testing.T) {
+func TestAReadOnlyClusterIsNotChanged(t *testing.T) {
 	t.Parallel()
 	const (
-		fence  = "shepherd-standby-fenced-v1"
+		gate   = "shepherd-standby-fenced-v1"
 		values = "aliases: {a: {collection: c, retention: {field: at, keep: 1d}}}"
 		record = `{"version": 1, "where": {"user": "1"}, "collections": ["c"]}`
 	)
 	s := newStubbed(t)
 	require.Contains(t, s.run(t, "", "backup --encrypt=false"), "is complete")
-	s.Metadata[fence] = "true"
+	s.Metadata[gate] = "true"
 	s.ForgetChanges()
 	for line, input := range map[string]string{
 		"erase --where user=1 --collection c --record -": "",
@@ -153,14 +153,14 @@ func TestAFencedClusterIsNotChanged(t *testing.T) {
 		"apply":                    values,
 		"restore --as *-2":         "",
 	} {
-		assert.Contains(t, s.run(t, input, line), "the cluster is fenced", line)
+		assert.Contains(t, s.run(t, input, line), "the cluster is read-only", line)
 		assert.Empty(t, s.Changes(""), line)
 	}
 	assert.Contains(t, s.run(t, values, "apply --plan"), "differs from the file")
 
-	s.Metadata[fence] = "false"
-	s.On("points/delete", func() { s.Metadata[fence] = "true" })
-	assert.Contains(t, s.run(t, record, "erase --replay -"), "not final: the cluster is fenced")
+	s.Metadata[gate] = "false"
+	s.On("points/delete", func() { s.Metadata[gate] = "true" })
+	assert.Contains(t, s.run(t, record, "erase --replay -"), "not final: the cluster is read-only")
 }
 
 func TestAnErasureNoticesAPromotion(t *testing.T) {

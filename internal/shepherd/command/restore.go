@@ -85,7 +85,7 @@ func (o *restoreOptions) restore(ctx context.Context, s *session, progress *back
 		return "", err
 	}
 	err = copier.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
-		return standby.CheckNotFenced(ctx, m.Leader)
+		return standby.CheckWritable(ctx, m.Leader)
 	})
 	if err != nil {
 		return "", err

@@ -10,7 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
-func TestAProxyThatHidesTheFenceRefusesNoCommand(t *testing.T) {
+func TestAProxyThatHidesTheGateRefusesNoCommand(t *testing.T) {
 	t.Parallel()
 	for status, passes := range map[int]bool{http.StatusForbidden: true, http.StatusServiceUnavailable: false} {
 		cluster := clusterstub.New(1)
@@ -22,6 +22,6 @@ func TestAProxyThatHidesTheFenceRefusesNoCommand(t *testing.T) {
 		}
 		peers, err := cluster.Client().Peers(t.Context())
 		require.NoError(t, err)
-		assert.Equal(t, passes, CheckNotFenced(t.Context(), peers.First()) == nil, status)
+		assert.Equal(t, passes, CheckWritable(t.Context(), peers.First()) == nil, status)
 	}
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 )
 
-var errFenced = clusterclient.Refuse("the cluster is fenced by standby.role=standby, and following a primary would undo the change; " +
+var errReadOnly = clusterclient.Refuse("the cluster is read-only because of standby.role=standby, and following a primary would undo the change; " +
 	"make it on the primary, or set standby.role=primary after a promotion")
 
-// CheckNotFenced returns an error while the proxy of a cluster refuses writes. Commands that reach the peers directly
+// CheckWritable returns an error while the proxy of a cluster refuses writes. Commands that reach the peers directly
 // ask it first, because the collections of an old primary look like any others until it rejoins.
-func CheckNotFenced(ctx context.Context, peer *clusterapi.Client) error {
+func CheckWritable(ctx context.Context, peer *clusterapi.Client) error {
 	view, err := peer.Cluster(ctx)
 	if err != nil {
 		return err
@@ -23,9 +23,9 @@ func CheckNotFenced(ctx context.Context, peer *clusterapi.Client) error {
 	}
 	closed, err := gateClosed(ctx, peer)
 	if clusterapi.IsUnknownRoute(err) {
-		return nil // without that route, no fence can have been published
+		return nil // without that route, the state of the gate cannot have been published
 	}
-	// The proxy passes that route only in a pair of regions, and refuses the writes itself if it is fenced.
+	// The proxy passes that route only in a pair of regions, and refuses the writes itself if it is read-only.
 	if clusterapi.HasStatus(err, http.StatusForbidden) {
 		return nil
 	}
@@ -33,7 +33,7 @@ func CheckNotFenced(ctx context.Context, peer *clusterapi.Client) error {
 		return err
 	}
 	if closed {
-		return errFenced
+		return errReadOnly
 	}
 	return nil
 }
