@@ -42,12 +42,12 @@ func TestPodsOnOpenShift(t *testing.T) {
 	namespace := namespace(t)
 	enforceRestrictedV2(t, namespace)
 	const image = "shepherd: {image: {repository: example.org/shepherd}}\nauth: {generate: true, existingSecret: null}\n"
-	for _, profile := range []string{"values-dev.yaml", "values-prod.yaml"} {
-		t.Run(profile, func(t *testing.T) {
+	for _, profiles := range [][]string{{"values-dev.yaml"}, {"values-prod.yaml"}, {"values-prod.yaml", "values-hardened.yaml"}} {
+		t.Run(profiles[len(profiles)-1], func(t *testing.T) {
 			for _, c := range []struct {
 				files   []string
 				refused string
-			}{{[]string{profile, "values-openshift.yaml"}, ""}, {[]string{profile}, "is not in the range of the namespace"}} {
+			}{{append(profiles, "values-openshift.yaml"), ""}, {profiles, "is not in the range of the namespace"}} {
 				objects := chart.Render(t, image, chart.Into(namespace), chart.Over(c.files...))
 				pods := 0
 				for _, object := range objects.All {
