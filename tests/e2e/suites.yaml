@@ -35,6 +35,7 @@ suites:
       - "q-shepherd: watch pods"
   - name: basics
     subject: settings, keys, policies, Helm 4, the quick start
+    minutes: 20
     tests: [TestInstall, TestHelm4, TestQuickStart]
     uses: []
   - name: install
