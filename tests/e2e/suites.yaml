@@ -96,6 +96,7 @@ suites:
       - "q-shepherd: get autoscaling/horizontalpodautoscalers"
   - name: security
     subject: keys that rotate, permissions that are missing, values with mistakes
+    minutes: 12
     tests: [TestKeyRotation, TestShepherdBadDays, TestBadInput]
     uses: []
   - name: applications
@@ -128,6 +129,7 @@ suites:
       - "q-shepherd: update secrets"
   - name: authorities
     subject: a new CA, of shepherd and of cert-manager
+    minutes: 23
     tests: [TestOwnAuthority, TestCertManager]
     needs: [nginx]
     uses: []
