@@ -64,9 +64,15 @@ func (c *Client) EachConfig(ctx context.Context, each func(name string, config O
 	return eachCollection(ctx, c, "reading the settings of the collections", func(one collection) { each(one.ID, one.Config) })
 }
 
+// The lowest levels of the telemetry with the shards, and with their optimizations. The latter describes each segment too.
+const (
+	shardsLevel        = 3
+	optimizationsLevel = 4
+)
+
 // eachCollection decodes the collections of the telemetry one at a time.
 func eachCollection[T any](ctx context.Context, c *Client, act string, each func(T)) error {
-	return eachCollectionAt(ctx, c, act, 3, each)
+	return eachCollectionAt(ctx, c, act, shardsLevel, each)
 }
 
 func eachCollectionAt[T any](ctx context.Context, c *Client, act string, level int, each func(T)) error {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 )
@@ -79,10 +80,35 @@ type ShardDetails struct {
 	} `json:"partial_snapshot"`
 }
 
+func (d CollectionDetails) mayBeOptimizing() bool {
+	yellow := func(s ShardDetails) bool { return s.Local != nil && s.Local.Status == "yellow" }
+	return slices.ContainsFunc(d.Shards, yellow) && !hasNoThreads(d.Config.Child("optimizer_config"))
+}
+
 // Details returns all collections by name, each with its shards in order.
 func (c *Client) Details(ctx context.Context) (map[string]CollectionDetails, error) {
+	return c.detailsAt(ctx, shardsLevel)
+}
+
+// OptimizerDetails is Details with the Optimizations of yellow replicas.
+func (c *Client) OptimizerDetails(ctx context.Context) (map[string]CollectionDetails, error) {
+	all, err := c.Details(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(slices.Collect(maps.Values(all)), CollectionDetails.mayBeOptimizing) {
+		return all, nil
+	}
+	if detailed, err := c.detailsAt(ctx, optimizationsLevel); err == nil {
+		return detailed, nil
+	}
+	// The proxy of an earlier release refuses that level. Yellow replicas then count as optimizing.
+	return all, nil
+}
+
+func (c *Client) detailsAt(ctx context.Context, level int) (map[string]CollectionDetails, error) {
 	all := map[string]CollectionDetails{}
-	return all, eachCollection(ctx, c, "reading the collections", func(one CollectionDetails) {
+	return all, eachCollectionAt(ctx, c, "reading the collections", level, func(one CollectionDetails) {
 		slices.SortFunc(one.Shards, func(a, b ShardDetails) int { return cmp.Compare(a.ID, b.ID) })
 		all[one.Name] = one
 	})

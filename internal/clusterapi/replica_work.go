@@ -19,13 +19,6 @@ type ReplicaWork struct {
 	Cancelled string
 }
 
-type wireOptimization struct {
-	UUID   string `json:"uuid"`
-	Status any    `json:"status"`
-}
-
-func (o wireOptimization) givenUp() bool { return o.Status != "done" && o.Status != "optimizing" }
-
 // ReplicaWork returns that of all replicas of this peer.
 func (c *Client) ReplicaWork(ctx context.Context) (map[ShardName]ReplicaWork, error) {
 	type shards struct {
@@ -41,7 +34,7 @@ func (c *Client) ReplicaWork(ctx context.Context) (map[ShardName]ReplicaWork, er
 		} `json:"shards"`
 	}
 	all := map[ShardName]ReplicaWork{}
-	err := eachCollectionAt(ctx, c, "reading the queues and optimizations of the replicas", 4, func(one shards) {
+	err := eachCollectionAt(ctx, c, "reading the queues and optimizations of the replicas", optimizationsLevel, func(one shards) {
 		for _, s := range one.Shards {
 			if s.Local == nil {
 				continue

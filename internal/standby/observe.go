@@ -99,6 +99,10 @@ func observe(ctx context.Context, c clusterclient.Cluster) (observation, error) 
 // readViews asks all peers at once for their versions and collections.
 func (o *observation) readViews(ctx context.Context) error {
 	o.views = map[clusterapi.PeerID]map[string]details{}
+	readView := (*clusterapi.Client).Details
+	if o.refusesWrites {
+		readView = (*clusterapi.Client).OptimizerDetails
+	}
 	var mu sync.Mutex
 	var asking errgroup.Group
 	for id, peer := range o.Peers {
@@ -107,7 +111,7 @@ func (o *observation) readViews(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			view, err := peer.Details(ctx)
+			view, err := readView(peer, ctx)
 			if err != nil {
 				return err
 			}
@@ -209,6 +213,13 @@ func (o observation) activeButAway(s shardName) (peers []clusterapi.PeerID) {
 	}
 	slices.Sort(peers)
 	return peers
+}
+
+// staysYellow reports whether a wait for the optimizers of a replica might never end: none runs, and no write will
+// start one.
+func (o observation) staysYellow(peer clusterapi.PeerID, s shardName) bool {
+	status := o.shard(peer, s).Local
+	return o.refusesWrites && status != nil && status.OptimizersIdle()
 }
 
 // optimizing reports whether an optimizer may be working on a replica, so that a snapshot of it may lack deletes.

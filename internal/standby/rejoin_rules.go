@@ -89,7 +89,7 @@ func mayStopOptimizers(name string, standby observation) error {
 	}
 	for _, s := range shardsOf(standby.collections[name]) {
 		for peer := range standby.Peers {
-			if standby.optimizing(peer, s) {
+			if standby.optimizing(peer, s) && !standby.staysYellow(peer, s) {
 				return fmt.Errorf("%s is optimizing", s)
 			}
 		}

@@ -99,6 +99,8 @@ func (c *cycle) gather(ctx context.Context, s shardName) (shardFacts, error) {
 		return shardFacts{}, err
 	}
 	queue := c.primary.shard(peer, s).Local.Queue
+	// Only the last cycle always streams, and so waits for the deletes that the snapshot of a backup holds back.
+	getsAllDeletes := c.final && c.primary.staysYellow(peer, s)
 	return shardFacts{
 		record: rec,
 		copies: copies,
@@ -107,7 +109,7 @@ func (c *cycle) gather(ctx context.Context, s shardName) (shardFacts, error) {
 			manifest:    manifest,
 			commit:      c.primary.commit(),
 			at:          c.at,
-			optimizing:  c.primary.optimizing(peer, s),
+			optimizing:  c.primary.optimizing(peer, s) && !getsAllDeletes,
 			queued:      queue.Length > 0,
 			hidesPoints: queue.Deferred > 0,
 		},

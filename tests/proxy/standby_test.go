@@ -68,6 +68,8 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	points, err := to.Count(t.Context(), name, nil, true)
 	require.NoError(t, err)
 	assert.Equal(t, 1, points)
+	_, err = clusterapi.New(url+"/peers/0", "").ReplicaWork(t.Context())
+	require.NoError(t, err, "a planned switch reads the log of optimizations")
 	for _, request := range []string{"POST 0/collections/c/points/delete", "POST 0/collections/c/shards/0/snapshot/partial/recover", "GET 0/metrics", "GET x/cluster", "POST ../collections/aliases"} {
 		method, path, _ := strings.Cut(request, " ")
 		assert.Equal(t, http.StatusForbidden, call(t, http.DefaultClient, method, url+"/peers/"+path, nil).StatusCode, request)

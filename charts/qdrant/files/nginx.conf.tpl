@@ -109,7 +109,7 @@ http {
     include /tmp/resolver.conf;
     map "$request_method $request_uri" $peer {
         {{- $pod := printf "%s-$ordinal.%s:6333$rest" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
-        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=3|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" {{ $pod }};
+        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" {{ $pod }};
         "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
     }
     {{- end }}

@@ -103,7 +103,7 @@ var errOptimizing = errors.New("is optimizing, which hides points or can bring d
 
 // deletesAreFinal returns an error if a read of a replica does not show all that it may serve later.
 func deletesAreFinal(status clusterapi.ReplicaStatus) error {
-	running := status.Optimizing() && !status.NoOptimizers
+	running := status.Optimizing() && !status.NoOptimizers && !status.OptimizersIdle()
 	if running || status.Queue.Deferred > 0 {
 		return errOptimizing
 	}

@@ -141,6 +141,9 @@ func TestWhenDeletesAreFinal(t *testing.T) {
 		{Status: "red"}:                        false,
 		{Status: "yellow", NoOptimizers: true}: true,
 		{Status: "green", Queue: clusterapi.UpdateQueue{Deferred: 1}}: false,
+
+		{Status: "yellow", Optimizations: clusterapi.Optimizations{NoneRuns: true}}:                                           true,
+		{Status: "yellow", Optimizations: clusterapi.Optimizations{NoneRuns: true}, Queue: clusterapi.UpdateQueue{Length: 1}}: false,
 	} {
 		assert.Equal(t, final, deletesAreFinal(status) == nil, "%+v", status)
 	}

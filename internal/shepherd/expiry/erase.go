@@ -192,7 +192,7 @@ func (w *erasing) awaitOptimizers(ctx context.Context, replicas []replica) error
 }
 
 func (w *erasing) checkFinal(ctx context.Context, r replica) error {
-	status, err := r.peer.ReplicaStatus(ctx, w.name, r.shard)
+	status, err := r.peer.OptimizerStatus(ctx, w.name, r.shard)
 	if err != nil {
 		return err
 	}

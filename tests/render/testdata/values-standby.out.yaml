@@ -3057,7 +3057,7 @@ data:
         # What the other region's follower reads from single peers, as the address on the pod.
         include /tmp/resolver.conf;
         map "$request_method $request_uri" $peer {
-            "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=3|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" q-qdrant-$ordinal.q-qdrant-headless.qdrant-test.svc.cluster.local:6333$rest;
+            "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" q-qdrant-$ordinal.q-qdrant-headless.qdrant-test.svc.cluster.local:6333$rest;
             "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" q-qdrant-$ordinal.q-qdrant-headless.qdrant-test.svc.cluster.local:6333$rest;
         }
     
@@ -3352,7 +3352,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: baea0d9fc908e0ddc9d6b703e208e77fc57c229da9dc4e880ab50b1a4a2c21e3
+        checksum/config: b9d64c4dc9f2237c3909c6c69d13cd75f222c0b111f217cc286e7336c7608c68
       labels:
         app: qdrant-proxy
         app.kubernetes.io/instance: q
