@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -148,12 +149,20 @@ func TestVolumes(t *testing.T) {
 			assert.Zero(t, away.end(t))
 			t.Log(d.status(t))
 		})
-		// The kubelet takes up to a minute and a half to notice a larger device.
+		// This driver grows a mounted file system, often before tend looks. So the test sets the condition that stays with
+		// a driver that cannot.
 		step(t, "file systems that take too long are mounted again, one at a time", func() {
-			away := d.watchAway(t)
-			require.NoError(t, upgrade(sized("4Gi"), "persistence: {growth: {restartAfter: 1s}}"))
+			require.NoError(t, upgrade(sized("3Gi"), "persistence: {growth: {restartAfter: 1s}}"))
+			away, pods := d.watchAway(t), d.Pods(t)[:2]
+			const setConditions = `kubectl patch pvc qdrant-storage-q-qdrant-{0,1} --subresource status --type merge -p '{"status": {"conditions": [%s]}}'`
+			pending := fmt.Sprintf(`{"type": "FileSystemResizePending", "status": "True", "lastTransitionTime": %q}`, time.Now().Format(time.RFC3339))
+			d.shell(t, "", fmt.Sprintf(setConditions, pending))
 			d.awaitEvent(t, "PodRestarted", "so that the file system")
-			d.awaitFileSystems(t, 3.5)
+			for _, pod := range pods {
+				_, err := c.WaitPodReplaced(t.Context(), d.namespace, pod.Name, pod.UID, timeouts.Rollout)
+				require.NoError(t, err)
+			}
+			d.shell(t, "", fmt.Sprintf(setConditions, ""))
 			d.WaitReady(t, 3)
 			assert.Equal(t, 1, away.end(t))
 		})
@@ -177,7 +186,7 @@ func TestVolumes(t *testing.T) {
 		uninstall(t)
 		d.shell(t, "", "kubectl delete pvc --all; kubectl wait --for jsonpath='{.status.phase}'=Released --timeout 5m pv "+volumes)
 		d.shell(t, t.TempDir(), "NAMESPACE="+d.namespace+"\n"+strings.Join(runbook(t, "reattach.md")[:2], ""))
-		d.installThree(t, append(source, sized("4Gi"))...)
+		d.installThree(t, append(source, sized("3Gi"))...)
 		last.awaitWhole(t, 3)
 		last.judge(t)
 		l.requireWhole(t)
