@@ -169,6 +169,7 @@ suites:
     uses: []
   - name: standby
     subject: two regions through a planned switch, a cut link, a failover and a failback
+    minutes: 16
     tests: [TestStandby]
     needs: [nginx]
     uses:
