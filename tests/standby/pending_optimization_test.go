@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -29,10 +28,9 @@ func TestASwitchDoesNotWaitForAnOptimizationThatNeverStarts(t *testing.T) {
 	status := func() string { return must(east.api.ReplicaStatus(ctx, "c", 0))(t).Status }
 	require.Equal(t, "green", status())
 
-	request := must(http.NewRequestWithContext(ctx, http.MethodGet, east.api.URL()+"/collections/c/shards/0/snapshot", http.NoBody))(t)
-	snapshot, err := direct.RoundTrip(request)
+	snapshot, err := east.api.StreamShard(ctx, "c", 0)
 	require.NoError(t, err)
-	defer func() { assert.NoError(t, snapshot.Body.Close()) }()
+	defer func() { assert.NoError(t, snapshot.Close()) }()
 	eventually(t, "the snapshot to hold the segment", func(context.Context) error {
 		if now := status(); now != "yellow" {
 			return fmt.Errorf("the replica is %s", now)
@@ -40,7 +38,7 @@ func TestASwitchDoesNotWaitForAnOptimizationThatNeverStarts(t *testing.T) {
 		return nil
 	})
 	east.Call(t, "POST", "/collections/c/points/delete?wait=true", `{"points": [1, 2, 3, 4]}`)
-	must(io.Copy(io.Discard, snapshot.Body))(t)
+	must(io.Copy(io.Discard, snapshot))(t)
 
 	p := follow(t, east, west)
 	east.publishGate(t, true)
