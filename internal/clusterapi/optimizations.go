@@ -12,18 +12,23 @@ import (
 type Optimizations struct {
 	// NoneRuns is true if the server has sent its log of optimizations, and all of them have ended.
 	NoneRuns bool
+	// lastGivenUp becomes ReplicaWork.Cancelled.
+	lastGivenUp string
 }
 
 // UnmarshalJSON reads the log. An optimization enters it before it takes its segments, and stays while it runs
 // (lib/shard/src/tracker.rs).
 func (o *Optimizations) UnmarshalJSON(data []byte) error {
 	var wire struct {
-		Log []wireOptimization `json:"log"`
+		NewestFirst []wireOptimization `json:"log"`
 	}
 	if err := json.Unmarshal(data, &wire); err != nil {
 		return err
 	}
-	o.NoneRuns = wire.Log != nil && !slices.ContainsFunc(wire.Log, wireOptimization.mayRun)
+	o.NoneRuns = wire.NewestFirst != nil && !slices.ContainsFunc(wire.NewestFirst, wireOptimization.mayRun)
+	if i := slices.IndexFunc(wire.NewestFirst, wireOptimization.givenUp); i >= 0 {
+		o.lastGivenUp = wire.NewestFirst[i].UUID
+	}
 	return nil
 }
 

@@ -1,9 +1,6 @@
 package clusterapi
 
-import (
-	"context"
-	"slices"
-)
+import "context"
 
 // ShardName names a shard across collections.
 type ShardName struct {
@@ -24,13 +21,8 @@ func (c *Client) ReplicaWork(ctx context.Context) (map[ShardName]ReplicaWork, er
 	type shards struct {
 		ID     string `json:"id"`
 		Shards []struct {
-			ID    ShardID `json:"id"`
-			Local *struct {
-				Queue         UpdateQueue `json:"update_queue"`
-				Optimizations struct {
-					NewestFirst []wireOptimization `json:"log"`
-				} `json:"optimizations"`
-			} `json:"local"`
+			ID    ShardID        `json:"id"`
+			Local *ReplicaStatus `json:"local"`
 		} `json:"shards"`
 	}
 	all := map[ShardName]ReplicaWork{}
@@ -39,12 +31,7 @@ func (c *Client) ReplicaWork(ctx context.Context) (map[ShardName]ReplicaWork, er
 			if s.Local == nil {
 				continue
 			}
-			work := ReplicaWork{Queue: s.Local.Queue}
-			log := s.Local.Optimizations.NewestFirst
-			if i := slices.IndexFunc(log, wireOptimization.givenUp); i >= 0 {
-				work.Cancelled = log[i].UUID
-			}
-			all[ShardName{one.ID, s.ID}] = work
+			all[ShardName{one.ID, s.ID}] = ReplicaWork{Queue: s.Local.Queue, Cancelled: s.Local.Optimizations.lastGivenUp}
 		}
 	})
 	return all, err
