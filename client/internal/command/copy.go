@@ -93,6 +93,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	if err != nil {
 		return err
 	}
+	source.noteLostPrecision(from)
 	c.pageSize = source.pageSize(c.pageSize)
 	if err := c.to.find(ctx, s, other, to); err != nil {
 		return err

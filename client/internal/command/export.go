@@ -64,6 +64,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	if err != nil {
 		return err
 	}
+	source.noteLostPrecision(collection)
 	source.filter = source.filter.And(slice)
 	e.pageSize = source.pageSize(e.pageSize)
 	rows, err := e.selectRows(source, format)

@@ -99,6 +99,7 @@ func TestAMigrationKeepsEveryKindOfPoint(t *testing.T) {
 	from.refuses(migrate+" --delete --yes", "(?s)has the collection gone.*has the alias live.*not equal")
 	from.rest("PUT", "/collections/lossy", `{"vectors": {"size": 64, "distance": "Dot", "datatype": "turbo4"}}`)
 	from.refuses(migrate, "turbo4.*nothing was changed")
+	assert.Equal(t, 1, strings.Count(from.run(strings.Fields(migrate)...).err, "turbo4"), "the refusal needs no note")
 	assert.Contains(t, from.line("copy lossy rewritten"), "turbo4, which changes")
 	assert.Contains(t, from.line("export lossy lossy.jsonl"), "turbo4, which changes")
 }

@@ -34,11 +34,14 @@ func openOrigin(ctx context.Context, s *settings, db *vector.DB, name, filter st
 	if !vector.DeferredSince(o.info.Raw).IsZero() {
 		s.note("a load into collection %s has not finished, so it may be incomplete", name)
 	}
-	if o.losesPrecision() {
-		s.note("collection %s has the datatype turbo4, which changes vectors that are written again; a backup keeps them exactly", name)
-	}
 	o.filter, err = filterFor(ctx, filter, o.c, o.info)
 	return o, err
+}
+
+func (o *origin) noteLostPrecision(collection string) {
+	if o.losesPrecision() {
+		o.s.note("collection %s has the datatype turbo4, which changes vectors that are written again; a backup keeps them exactly", collection)
+	}
 }
 
 // losesPrecision reports whether a server would quantize the vectors a second time.
