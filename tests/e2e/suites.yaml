@@ -204,6 +204,7 @@ suites:
       - "q-shepherd: list snapshot.storage.k8s.io/volumesnapshots"
   - name: replacements
     subject: peers that move to new volumes, and nodes that are lost with theirs
+    minutes: 14
     breaksNodes: true
     tests: [TestReplace, TestLostNodes]
     needs: [csi]
