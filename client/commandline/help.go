@@ -1,10 +1,10 @@
 package commandline
 
 import (
+	"io"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -30,11 +30,23 @@ func (s *Set) Hide(names ...string) {
 	}
 }
 
-var addHelpFunction = sync.OnceFunc(func() { cobra.AddTemplateFunc("groupedFlags", groupedFlags) })
-
+// groupFlagsInHelp edits cobra's usage text instead of setting a template. Templates call methods by their names, so the
+// linker would keep every exported method, and client-go has tens of megabytes of them.
 func groupFlagsInHelp(root *cobra.Command) {
-	addHelpFunction()
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "groupedFlags .LocalFlags", 1))
+	writeUsage := root.UsageFunc()
+	root.SetUsageFunc(func(cmd *cobra.Command) error {
+		out := cmd.OutOrStderr()
+		defer cmd.SetOut(out)
+		var usage strings.Builder
+		cmd.SetOut(&usage)
+		if err := writeUsage(cmd); err != nil {
+			return err
+		}
+		flags := cmd.LocalFlags()
+		grouped := strings.Replace(usage.String(), flags.FlagUsages(), groupedFlags(flags), 1)
+		_, err := io.WriteString(out, grouped)
+		return err
+	})
 }
 
 // groupedFlags begins with the flags that are in no group.

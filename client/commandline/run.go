@@ -43,7 +43,6 @@ func Root(name, short, version string) *cobra.Command {
 			return cmd.Help()
 		},
 	}
-	root.SetVersionTemplate("{{.Version}}\n")
 	groupFlagsInHelp(root)
 	root.AddCommand(referenceCommand(), &cobra.Command{
 		Use: "version", Short: "Print the version", Args: Arguments(0, 0),

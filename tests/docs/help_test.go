@@ -61,7 +61,7 @@ func TestEachCommandHasAParagraphAndAnExample(t *testing.T) {
 func TestVersionAndCompletion(t *testing.T) {
 	t.Parallel()
 	for program := range roots {
-		assert.Equal(t, "1.2.3\n", printed(t, program, "--version"))
+		assert.Equal(t, program+" version 1.2.3\n", printed(t, program, "--version"))
 		assert.Contains(t, printed(t, program, "completion", "bash"), "__start_"+program)
 	}
 }

@@ -23,8 +23,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// largest is what the image may have, uncompressed.
-const largest = 40_000_000
+// largest is what the image may have, uncompressed. Code that executes a text/template adds 30 MB, because the linker
+// then keeps every exported method; `go build -ldflags=-dumpdep` marks such code with ReflectMethod.
+const largest = 48_000_000
 
 // build runs the command as a person does and returns the digest it prints.
 func build(t *testing.T, module string, args ...string) string {

@@ -227,9 +227,16 @@ func asPlugin(root *cobra.Command, ofChart []*cobra.Command) {
 	}
 	root.CompletionOptions.DisableDefaultCmd = true // the shell asks kubectl, and not its plugins
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
-	root.SetUsageTemplate(root.UsageTemplate() + `
+	writeUsage := root.UsageFunc()
+	root.SetUsageFunc(func(cmd *cobra.Command) error {
+		err := writeUsage(cmd)
+		cmd.Print(pluginUsage)
+		return err
+	})
+}
+
+const pluginUsage = `
 Each command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.
 Put kubectl's --as and --cluster before the command, because some commands have their own.
 A command that runs in the cluster gets the chart's settings, including required flags, and none of your variables.
-`)
-}
+`
