@@ -35,16 +35,15 @@ func (s *Set) Hide(names ...string) {
 func groupFlagsInHelp(root *cobra.Command) {
 	writeUsage := root.UsageFunc()
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		out := cmd.OutOrStderr()
-		defer cmd.SetOut(out)
 		var usage strings.Builder
-		cmd.SetOut(&usage)
-		if err := writeUsage(cmd); err != nil {
+		buffered := *cmd // the command itself keeps its streams
+		buffered.SetOut(&usage)
+		if err := writeUsage(&buffered); err != nil {
 			return err
 		}
-		flags := cmd.LocalFlags()
-		grouped := strings.Replace(usage.String(), flags.FlagUsages(), groupedFlags(flags), 1)
-		_, err := io.WriteString(out, grouped)
+		ungrouped := strings.TrimRight(cmd.LocalFlags().FlagUsages(), " \n")
+		grouped := strings.TrimRight(groupedFlags(cmd.LocalFlags()), " \n")
+		_, err := io.WriteString(cmd.OutOrStderr(), strings.Replace(usage.String(), ungrouped, grouped, 1))
 		return err
 	})
 }
