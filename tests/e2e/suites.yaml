@@ -46,6 +46,7 @@ suites:
     uses: []
   - name: disruptions
     subject: the chart without shepherd while pods and nodes go
+    minutes: 4
     breaksNodes: true
     defaultPeriods: true
     tests: [TestDisruptions]
@@ -67,6 +68,7 @@ suites:
       - "q-shepherd: update apps/statefulsets/scale"
   - name: interruptions
     subject: the leader, the API server and the network fail in the middle of a change
+    minutes: 7
     breaksNodes: true
     tests: [TestInterruptions]
     uses: []
