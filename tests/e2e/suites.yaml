@@ -178,6 +178,7 @@ suites:
       - "q-shepherd: list pods"
   - name: volumes
     subject: the hardened profile; volume snapshots and their restores, growth, and volumes whose claims are lost
+    minutes: 14
     tests: [TestHardened, TestVolumes]
     needs: [csi, nginx]
     uses:
