@@ -3,7 +3,6 @@ package render
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -16,15 +15,14 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
 // The thresholds hold for each segment of each shard, so only a server shows what they mean for a collection.
 func TestEveryProfileBuildsAGraph(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	servertest.RequireBinary(t)
 	base := wordvectors.Clustered(workload.GraphPoints, workload.GraphDimensions).Base
 	type layout struct{ shards, optimizers any }
 	var tried []layout

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/randomvalues"
@@ -21,9 +22,7 @@ import (
 // startOn starts a real server on a configuration file, and stops it.
 func startOn(t *testing.T, configuration string) error {
 	t.Helper()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary")
-	}
+	servertest.RequireBinary(t)
 	directory := t.TempDir()
 	file := filepath.Join(directory, "q-0", "config", "production.yaml")
 	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))

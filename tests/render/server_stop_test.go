@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
 
 // untilTheServerEnds replaces sleep, so that the server gets one signal on any machine.
@@ -22,9 +23,7 @@ const untilTheServerEnds = `BASH_FUNC_sleep%%=() { while kill -0 "$server"; do /
 
 func TestARESTClientDoesNotKeepAStoppingServerRunning(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary")
-	}
+	servertest.RequireBinary(t)
 	binary, err := filepath.Abs(os.Getenv("QDRANT_BIN"))
 	require.NoError(t, err)
 	ports, err := qdrantprocess.FreePorts(t.Context(), 2)

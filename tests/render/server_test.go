@@ -16,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -45,10 +46,7 @@ var told = map[string]string{
 // TestAServerKnowsItsSettings: the server ignores a setting that it does not know, without a word. So what the chart writes is read back.
 func TestAServerKnowsItsSettings(t *testing.T) {
 	t.Parallel()
-	binary := os.Getenv("QDRANT_BIN")
-	if binary == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	binary := servertest.RequireBinary(t)
 	version, err := exec.CommandContext(t.Context(), binary, "--version").Output()
 	require.NoError(t, err)
 	tag := strings.Replace(strings.TrimSpace(string(version)), "qdrant ", "v", 1)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 )
@@ -52,9 +53,7 @@ var steps = []step{
 // TestSequences runs three fixed seeds, and then new ones for SEQUENCES_MINUTES. With SEQUENCES_SEED, it runs only that one.
 func TestSequences(t *testing.T) {
 	slowtest.Skip(t)
-	if os.Getenv("QDRANT_BIN") == "" { // skipped seeds would count as steps that never succeed
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	servertest.RequireBinary(t) // skipped seeds would count as steps that never succeed
 	store := objectstore.Start(t, "127.0.0.1")
 	succeeded := map[string]int{}
 	run := func(seed uint64) bool {

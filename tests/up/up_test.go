@@ -34,6 +34,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/quickstart"
@@ -267,10 +268,7 @@ func (w *world) gone(t *testing.T) {
 // go and calls ready, its tend fills a fourth server and empties it again.
 func TestUpWithRealServers(t *testing.T) {
 	t.Parallel()
-	server := os.Getenv("QDRANT_BIN")
-	if server == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	server := servertest.RequireBinary(t)
 	w := newWorld(t, server)
 	assert.Contains(t, w.run(t), "every answer was right")
 	cluster := w.kubernetes(t)

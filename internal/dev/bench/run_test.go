@@ -23,14 +23,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/bench"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
-
-func requireServer(t *testing.T) {
-	t.Helper()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
-}
 
 // command runs the command with arguments, and returns its outputs.
 func command(ctx context.Context, t *testing.T, arguments ...string) (out, progress string, err error) {
@@ -47,7 +41,7 @@ func command(ctx context.Context, t *testing.T, arguments ...string) (out, progr
 
 // Each file is loaded by the command as it is built, and each way has its figures.
 func TestLargeFilesInSmall(t *testing.T) {
-	requireServer(t)
+	servertest.RequireBinary(t)
 	directory := t.TempDir()
 	built := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(directory, "vector"), "github.com/qdrant-shepherd/shepherd/client/cmd/vector")
 	built.Env = append(os.Environ(), "CGO_ENABLED=0") // as `make` builds it, also where the tests need C
@@ -68,7 +62,7 @@ func TestLargeFilesInSmall(t *testing.T) {
 
 // The whole benchmark in small: every phase and every comparison that needs no other program, on a real server.
 func TestATinyRun(t *testing.T) {
-	requireServer(t)
+	servertest.RequireBinary(t)
 	if _, err := exec.LookPath("helm"); err != nil {
 		t.Skip("SKIP: helm is not on the PATH; `make tools` builds it into bin/")
 	}
@@ -211,7 +205,7 @@ func requireSVG(t *testing.T, path string) {
 
 // A run that is interrupted still says what it has found, and leaves neither server nor collections.
 func TestAnInterruptedRunReports(t *testing.T) {
-	requireServer(t)
+	servertest.RequireBinary(t)
 	directory := t.TempDir()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -244,7 +238,7 @@ func (s *stopAt) Write(line []byte) (int, error) {
 
 // A server that is there is left as it was.
 func TestATarget(t *testing.T) {
-	requireServer(t)
+	servertest.RequireBinary(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
 	target, pid, stop, err := bench.StartServer(ctx, os.Getenv("QDRANT_BIN"))

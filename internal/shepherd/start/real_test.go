@@ -29,6 +29,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
 
 // startTimeout is long enough for a machine that is busy with much else.
@@ -73,10 +74,7 @@ type realCluster struct {
 
 func newRealCluster(t *testing.T, n int) *realCluster {
 	t.Helper()
-	binary := os.Getenv("QDRANT_BIN")
-	if binary == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	binary := servertest.RequireBinary(t)
 	c := &realCluster{binary: binary, api: newAPIServer(n)}
 	directory := t.TempDir()
 	for ordinal := range n {

@@ -24,6 +24,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -170,9 +171,7 @@ func TestARealPeerThatLostACollectionTakesOverTheLeadersState(t *testing.T) {
 // TestARealSurvivor: two of three volumes are lost, and a person goes on with the third server, whose start makes it
 // the only voter. What it has stays, and the shards that were on the others alone are created again, empty.
 func TestARealSurvivor(t *testing.T) {
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	servertest.RequireBinary(t)
 	// A server whose directory has a file of this name starts once with --reinit.
 	const once = "reinit"
 	binary, err := filepath.Abs(os.Getenv("QDRANT_BIN"))

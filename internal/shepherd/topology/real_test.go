@@ -16,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
 
 // realCluster is a cluster of real servers with shard c/0 on two of them.
@@ -27,9 +28,7 @@ type realCluster struct {
 
 func startReal(t *testing.T, env ...string) *realCluster {
 	t.Helper()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	servertest.RequireBinary(t)
 	c := &realCluster{Cluster: qdrantprocess.Start(t, 3, qdrantprocess.Options{Env: env}), t: t}
 	resttest.OK(t, "", http.MethodPut, c.Servers[0].URL()+"/collections/c", `{"vectors":{"size":2,"distance":"Dot"},"shard_number":1,"replication_factor":2}`)
 	require.NoError(t, c.AwaitActive(t.Context(), "c", 2))

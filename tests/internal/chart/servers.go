@@ -10,14 +10,13 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
 
 // StartServers runs real servers with the rendered settings of collections, indexes and optimizers, until the test ends.
 func (o Objects) StartServers(t testing.TB, peers int, env ...string) *qdrantprocess.Cluster {
 	t.Helper()
-	if os.Getenv("QDRANT_BIN") == "" {
-		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
-	}
+	servertest.RequireBinary(t)
 	storage := map[string]any{}
 	for _, section := range []string{"collection", "hnsw_index", "optimizers", "performance"} {
 		storage[section], _ = At(o.Config(t), "storage."+section)
