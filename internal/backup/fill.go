@@ -111,7 +111,12 @@ func (j Job) checkCount(ctx context.Context, p Plan, want catalog.Counts, at rep
 		}
 	}
 	want.Estimated = want.Estimated || !got.exact
-	return j.differs(p, at.String(), want.Check(got.points, removed))
+	mismatch := want.Check(got.points, removed)
+	if mismatch != nil && want.MayHaveMissed(got.points, removed) {
+		j.Log.Warn(fmt.Sprintf("%s was written to while it was counted: %v", at, mismatch))
+		return nil
+	}
+	return j.differs(p, at.String(), mismatch)
 }
 
 // sendAndDiagnose is send. In a verification, it calls a snapshot damaged that a working server rejects twice.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/segments"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -74,8 +75,11 @@ func ofStore(err error) bool {
 // continueLog adds the new entries of a replica that is Active before and after, as in attempt.
 func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Snapshot) error {
 	cursor := *snapshot.Cursor
+	if cursor.Unconfirmed {
+		return clusterclient.Refuse("its log has not begun, because a write had failed, or may have, while its segments were copied")
+	}
 	if cursor.Position == nil {
-		return clusterclient.Refuse("the last backup could not read its WAL")
+		return clusterclient.Refuse("its log has not begun, because its WAL could not be followed while its segments were copied")
 	}
 	snapshot.Started = time.Now().UTC()
 	replicas, err := t.Cluster.Replicas(ctx, task.source.Name, task.shard)
@@ -100,7 +104,7 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 		cursor.Server = server
 	}
 	snapshot.Cursor = &cursor
-	snapshot, err = t.extend(ctx, task, peer, snapshot)
+	snapshot, err = t.extend(ctx, task, peer, snapshot, 0)
 	if err != nil {
 		return err
 	}
@@ -150,10 +154,11 @@ func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, sna
 		return err
 	}
 	if logErr == nil {
-		logErr = t.joinLog(ctx, task, from, early, split.WALIndex, snapshot)
+		logErr = t.joinLog(ctx, task, from, early, split, snapshot)
 	}
 	if logErr != nil {
 		t.Log.Warn("shard " + task.String() + " has no log: " + logErr.Error())
+		snapshot.Cursor.Unconfirmed = errors.Is(logErr, wal.ErrDisagrees)
 		t.noteBrokenLog(task)
 	}
 	if snapshot.Log != nil {
@@ -175,7 +180,7 @@ func (t *taker) beginLog(ctx context.Context, task task, from candidate, snapsho
 	if err := features.Log.RequireProof(bounded, from.peer, from.server.Version); err != nil {
 		return snapshot, err
 	}
-	past, err := t.readTail(ctx, task, from.peer, nil, false)
+	past, err := t.readTail(ctx, task, from.peer, nil, nil)
 	if err != nil {
 		return snapshot, err
 	}
@@ -209,38 +214,33 @@ func (t *taker) beginLog(ctx context.Context, task task, from candidate, snapsho
 }
 
 // joinLog gives a snapshot the early log, and the entries since. After an error, the snapshot is unchanged.
-func (t *taker) joinLog(ctx context.Context, task task, from candidate, early catalog.Snapshot, walIndex uint64, snapshot *catalog.Snapshot) error {
+func (t *taker) joinLog(ctx context.Context, task task, from candidate, early catalog.Snapshot, split segments.Result, snapshot *catalog.Snapshot) error {
 	joined := *snapshot
 	joined.Log = early.Log
 	joined.Cursor = new(*early.Cursor)
-	joined.Cursor.Unproven = false
 	t.work.forget(from.peer)
 	// The log has the deletes, and points that no list has.
 	joined.Live = nil
-	joined, err := t.extend(ctx, task, from.peer, joined)
+	joined, err := t.extend(ctx, task, from.peer, joined, split.Version)
 	if err != nil {
 		return err
 	}
-	// These entries are replayed over segments that have some of them already.
-	if joined.Cursor.Unproven {
-		return errors.New("an update of many points may have failed while its segments were copied")
-	}
-	joined.Cursor.Unproven = early.Cursor.Unproven
 	// The snapshot of a WAL without entries skips one index.
-	if end := joined.Cursor.Position.Index; end+1 < walIndex {
-		return fmt.Errorf("the WAL on the volume ends at entry %d, and that of the server at %d", end, walIndex)
+	if end := joined.Cursor.Position.Index; end+1 < split.WALIndex || end < split.Version {
+		return fmt.Errorf("the WAL on the volume ends at entry %d, and that of the server at %d", end, split.WALIndex)
 	}
 	*snapshot = joined
 	return nil
 }
 
-// extend stores the entries after the cursor of a snapshot, if the replica confirms them.
-func (t *taker) extend(ctx context.Context, task task, peer *clusterapi.Client, last catalog.Snapshot) (catalog.Snapshot, error) {
+// extend stores the entries after the cursor of a snapshot, if the replica confirms them. Its segments have those before
+// the index applied already.
+func (t *taker) extend(ctx context.Context, task task, peer *clusterapi.Client, last catalog.Snapshot, applied uint64) (catalog.Snapshot, error) {
 	before, err := task.at(peer).count(ctx)
 	if err != nil {
 		return last, err
 	}
-	next, err := t.readTail(ctx, task, peer, last.Cursor.Position, true)
+	next, err := t.readTail(ctx, task, peer, last.Cursor.Position, &applied)
 	if err != nil {
 		return last, err
 	}
@@ -263,7 +263,8 @@ type tail struct {
 	object catalog.Object
 }
 
-func (t *taker) readTail(ctx context.Context, task task, peer *clusterapi.Client, after *wal.Position, keep bool) (tail, error) {
+// readTail stores the tail unless applied is nil.
+func (t *taker) readTail(ctx context.Context, task task, peer *clusterapi.Client, after *wal.Position, applied *uint64) (tail, error) {
 	reading, meter, stop := t.Progress.meter(ctx)
 	defer stop()
 	span, body, err := t.WAL.Fetch(reading, peer.URL(), wal.Request{Collection: task.source.Name, Shard: task.shard, After: after})
@@ -275,13 +276,13 @@ func (t *taker) readTail(ctx context.Context, task task, peer *clusterapi.Client
 	}
 	defer func() { _ = body.Close() }()
 	read := tail{Span: span, claims: wal.NewClaims(task.source.schema())}
-	produce := func(to io.Writer) error {
-		return read.claims.Read(bufio.NewReader(io.TeeReader(body, io.MultiWriter(meter, to))))
-	}
-	if keep && span.Entries > 0 {
-		read.object, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".wal", t.Format, produce)
+	archived := bufio.NewReader(io.TeeReader(body, meter))
+	if applied != nil && span.Entries > 0 {
+		read.object, err = t.Catalog.Write(ctx, t.summary.ID, task.name, ".wal", t.Format, func(to io.Writer) error {
+			return read.claims.Copy(to, archived, *applied)
+		})
 	} else {
-		err = produce(io.Discard)
+		err = read.claims.Read(archived)
 	}
 	// The store has had its own patience.
 	if ofStore(err) || errors.Is(err, wal.ErrCut) {

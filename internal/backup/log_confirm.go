@@ -68,7 +68,7 @@ func (t *taker) ask(ctx context.Context, task task, peer *clusterapi.Client, rea
 	if err != nil {
 		return a, err
 	}
-	later, err := t.readTail(ctx, task, peer, &read.End, false)
+	later, err := t.readTail(ctx, task, peer, &read.End, nil)
 	if err != nil {
 		return a, err
 	}
@@ -136,7 +136,7 @@ func (t *taker) confirm(ctx context.Context, task task, peer *clusterapi.Client,
 	if most := s.Points.After + int64(len(seen.shown)); exact && s.Points.Idle && seen.count.points > most {
 		return clusterclient.Refuse("%w: it has %d points, and its entries explain at most %d", wal.ErrDisagrees, seen.count.points, most)
 	}
-	s.Points = catalog.Counts{Before: before.points, After: seen.count.points, Estimated: estimated, Written: true}
+	s.Points = catalog.Counts{Before: before.points, After: seen.count.points, Estimated: estimated, Written: true, Swing: new(int64(read.claims.Swing))}
 	if exact {
 		s.Points = catalog.Counts{Before: seen.count.points, After: seen.count.points, Idle: true}
 	}

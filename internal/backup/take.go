@@ -342,7 +342,7 @@ func (t *taker) noteCaveats(sources []source) {
 		}
 	}
 	if withoutLog > 0 {
-		t.notes = append(t.notes, fmt.Sprintf("the WAL of %d shards was not read, so later runs cannot continue "+
+		t.notes = append(t.notes, fmt.Sprintf("%d shards have no log, so later runs cannot continue "+
 			"them: the run that has copied their segments logs the cause", withoutLog))
 	}
 	if len(resumed) > 0 {

@@ -184,7 +184,7 @@ func TestALogThatDoesNotContinue(t *testing.T) {
 			}
 			return f.dial(ctx, network, address)
 		}
-		assert.Regexp(t, "(?s)the WAL of 1 shards was not read.*has no log.*check the sidecar", away.works(t, "backup", s.flag))
+		assert.Regexp(t, "(?s)1 shards have no log.*has no log.*check the sidecar", away.works(t, "backup", s.flag))
 		first := f.newestShard(t)
 		assert.Contains(t, away.works(t, "backup", s.flag, "--fallback-every=1h"), "its recovery point is")
 		assert.Equal(t, first.Started, f.list(t)[1].RecoveryPoint())
@@ -208,7 +208,11 @@ func TestARefusedWriteIsNotReplayed(t *testing.T) {
 		s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": [{"id": 1, "vector": {"dense": [1, 1, 1]}, "payload": {"n": 1}}]}`)
 		require.NotContains(t, f.works(t, "backup", s.flag), "has no log")
 		s.Call(t, write[0], "/collections/tuned/points"+write[1], write[2])
-		assert.Contains(t, f.works(t, "backup", s.flag), "the unknown vector", write)
+		if write[1] == "/vectors/delete" { // it may have deleted other vectors first
+			assert.Contains(t, f.works(t, "backup", s.flag), "the unknown vector")
+		} else {
+			f.continues(t, s)
+		}
 		f.requireRestores(t, s, "tuned")
 	}
 }

@@ -102,6 +102,8 @@ func TestHowManyPointsARestoredShardMayHave(t *testing.T) {
 		{Counts{Before: 1000, After: 1000}, 990, 0, true},
 		{Counts{Before: 1000, After: 1000}, 989, 0, false},
 		{Counts{Before: 1000, After: 1000, Written: true}, 880, 10, true},
+		{Counts{Before: 3000, After: 3000, Written: true, Swing: new(int64(300))}, 2700, 0, true},
+		{Counts{Before: 3000, After: 3000, Written: true, Swing: new(int64(100))}, 2700, 0, false},
 		{Counts{Before: 1000, After: 1100}, 1311, 0, true},
 		{Counts{Before: 1000, After: 1100}, 1312, 0, false},
 		{Counts{Before: 1000, After: 1000, Estimated: true}, 490, 0, true},
@@ -175,4 +177,14 @@ func TestAVerificationCountsOnlyWithItsFingerprints(t *testing.T) {
 	b := Backup{Manifest: Manifest{Summary: Summary{ID: someID}}}
 	require.Error(t, Catalog{Store: bucket.Store}.NoteVerification(t.Context(), b, Verification{}, nil))
 	assert.Empty(t, bucket.Keys(""))
+}
+
+func TestOnlyUnknownWritesExcuseACount(t *testing.T) {
+	t.Parallel()
+	written := Counts{Before: 3000, After: 3000, Written: true}
+	assert.True(t, written.MayHaveMissed(2700, 0))
+	assert.False(t, written.MayHaveMissed(1000, 0))
+	assert.False(t, Counts{Before: 3000, After: 3000, Idle: true}.MayHaveMissed(2700, 0))
+	written.Swing = new(int64)
+	assert.False(t, written.MayHaveMissed(2700, 0))
 }

@@ -270,6 +270,9 @@ type Counts struct {
 	// Idle is true if nothing was written in between, and Written if something was. Both are false if that is unknown.
 	Idle    bool `json:"idle,omitempty"`
 	Written bool `json:"written,omitempty"`
+	// Swing bounds the points that were upserted or deleted between the end of the log and the second count. It is nil if
+	// no log tells.
+	Swing *int64 `json:"swing,omitempty"`
 	// Unapplied is true if the log of an earlier release may have entries that the replica had not applied yet.
 	// The counts then prove nothing.
 	Unapplied bool `json:"unapplied,omitempty"`
@@ -287,12 +290,21 @@ func (c Counts) Check(points, removed int64) error {
 	case least != most || c.Written:
 		margin += most - least + 100
 	}
+	if c.Swing != nil {
+		margin += *c.Swing
+	}
 	withinMargin := points+removed >= least-margin && points <= most+margin
 	plausibleEstimate := c.Estimated && points+removed >= least/2-margin
 	if withinMargin || plausibleEstimate || c.Unapplied {
 		return nil
 	}
 	return fmt.Errorf("it has %d points, but the source had %d to %d", points, least, most)
+}
+
+// MayHaveMissed reports whether writes between the two counts can explain a number that Check refuses. Both miss points that
+// were deleted and written again. Less than half is taken for damage all the same.
+func (c Counts) MayHaveMissed(points, removed int64) bool {
+	return c.Written && c.Swing == nil && 2*(points+removed) >= min(c.Before, c.After)
 }
 
 // Verification is the result of one attempt to restore a backup into a scratch server.

@@ -40,6 +40,8 @@ type Cursor struct {
 	Unproven bool `json:"unproven,omitempty"`
 	// Position is nil if the WAL could not be read.
 	Position *wal.Position `json:"position,omitempty"`
+	// Unconfirmed is true if it is nil because the replica did not confirm the first entries.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Entries counts those in the log. Without any, its one object is an empty WAL, which the first entries replace.
 	Entries uint64 `json:"entries"`
 }

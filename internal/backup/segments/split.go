@@ -32,6 +32,8 @@ type Result struct {
 	Reused []clusterapi.Segment
 	// WALIndex is where its empty WAL begins.
 	WALIndex uint64
+	// Version is the index of the last entry that has changed one of its segments.
+	Version uint64
 }
 
 // split is one call of Split.
@@ -78,6 +80,7 @@ func (s *split) beginSegment(folder string) error {
 	if err := json.Unmarshal(text, &segment); err != nil {
 		return fmt.Errorf("reading the manifest in %s: %w", folder, err)
 	}
+	s.Version = max(s.Version, segment.Version)
 	files := fixedFiles(segment)
 	stored, isStored := s.Stored[segment.ID]
 	switch {

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"archive/tar"
 	"cmp"
 	"errors"
 	"fmt"
@@ -35,6 +36,10 @@ type Claims struct {
 	// Unproven is true if an update may have ended early. A replay from the same state ends at the same point, but the
 	// server can replay it over a later state when it restarts.
 	Unproven bool
+	// Swing bounds by how much the number of points may have changed since the entries, while the replica was asked.
+	Swing int
+	// replaced counts the ids of upserts and deletes.
+	replaced int
 }
 
 type claim struct {
@@ -71,20 +76,25 @@ func NewClaims(schema Schema) *Claims {
 
 // Read adds the entries of an archived tail.
 func (c *Claims) Read(archived io.Reader) error {
-	return eachEntry(archived, func(entry []byte) error {
-		var o operation
-		if err := decoding.Unmarshal(entry, &o); err != nil {
-			return fmt.Errorf("%w: an entry has an unknown format: %w", ErrCut, err)
-		}
-		c.add(o)
-		return nil
-	})
+	return eachFile(archived, func(header *tar.Header, file io.Reader) error { return eachEntryOfFile(file, header.Size, c.addEntry) })
+}
+
+func (c *Claims) addEntry(entry []byte) error {
+	o, err := decodeOperation(entry)
+	if err != nil {
+		return err
+	}
+	c.add(o)
+	return nil
 }
 
 func (c *Claims) add(o operation) {
 	c.last = nil
-	payload := cmp.Or(o.SetPayload, o.OverwritePayload, o.DeletePayload, o.ClearPayload)
+	payload := o.payloadUpdate()
+	written := cmp.Or(o.Upsert, o.UpdateVectors)
 	switch {
+	case written != nil && written.refusedWhole(c.schema):
+		c.update(written.ids(), ofNothing) // a replay fails in the same way
 	case o.Upsert != nil:
 		c.fail(o.Upsert.misfit(c.schema))
 		c.replace(o.Upsert.ids(), upserted)
@@ -127,6 +137,7 @@ func (c *Claims) change(ids []pointID, do func(clusterapi.PointID, *claim)) {
 }
 
 func (c *Claims) replace(ids []pointID, now presence) {
+	c.replaced += len(ids)
 	c.change(ids, func(id clusterapi.PointID, one *claim) {
 		c.unproven(id, one.need) // the replica can no longer tell whether it had the point
 		*one = claim{presence: now}
@@ -175,11 +186,13 @@ func (c *Claims) Changing(id clusterapi.PointID) bool { return c.points[id].chan
 
 // ExcuseLast excuses the points of the last entry, which the replica may still have been applying when it was asked.
 func (c *Claims) ExcuseLast() {
+	c.Swing += len(c.last)
 	c.change(c.last, func(_ clusterapi.PointID, one *claim) { one.changing = true })
 }
 
 // Excuse excuses the points that later entries have upserted or deleted while the replica was asked.
 func (c *Claims) Excuse(later *Claims) {
+	c.Swing += later.replaced
 	for id, one := range c.points {
 		since := later.points[id].presence
 		if later.Partial || since == upserted {

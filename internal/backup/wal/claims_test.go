@@ -28,7 +28,7 @@ func claimsOf(t *testing.T, entries ...fields) *Claims {
 	for i, entry := range entries {
 		data, err := cbor.Marshal(entry)
 		require.NoError(t, err)
-		require.NoError(t, archiveEntry(&archived, uint64(i), data))
+		require.NoError(t, archiveEntries(&archived, uint64(i), data))
 	}
 	claims := NewClaims(Schema{"": {Size: 2}})
 	require.NoError(t, claims.Read(&archived))
@@ -59,9 +59,10 @@ func TestClaims(t *testing.T) {
 		"many vectors, deleted since": {entries: []fields{upsertOfZero, manyVectors, deleteOfZero}, lacksZero: true},
 		"few vectors, one missing":    {entries: []fields{writing("update_vectors", 32, []float32{1, 2})}, lacksZero: true},
 		"payloads, one missing":       {entries: []fields{{"set_payload": fields{"points": make([]int, 33)}}}, lacksZero: true},
-		"another size":                {entries: []fields{writing("upsert_points", 1, []float32{1})}, want: "kind or size"},
+		"another size":                {entries: []fields{writing("upsert_points", 2, []float32{1})}, want: "kind or size"},
 		"a multivector":               {entries: []fields{writing("upsert_points", 1, [][]float32{{1, 2}})}, want: "kind or size"},
-		"another name":                {entries: []fields{writing("upsert_points", 1, fields{"typo": []float32{1, 2}})}, want: "unknown vector"},
+		"another name":                {entries: []fields{writing("upsert_points", 2, fields{"typo": []float32{1, 2}})}, want: "unknown vector"},
+		"one refused point":           {entries: []fields{writing("upsert_points", 1, []float32{1})}, lacksZero: true},
 		"a transfer":                  {entries: []fields{{"sync_points": fields{}}}, want: "transfer"},
 		"an index":                    {entries: []fields{{"delete_index": "n"}}},
 	} {

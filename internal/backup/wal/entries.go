@@ -16,8 +16,8 @@ import (
 // decoding has no limits that an entry could reach. The options are valid.
 var decoding, _ = cbor.DecOptions{MaxNestedLevels: 1024, MaxArrayElements: math.MaxInt32, MaxMapPairs: math.MaxInt32}.DecMode()
 
-// eachEntry calls a function with the data of each entry of an archived tail.
-func eachEntry(archived io.Reader, each func(entry []byte) error) error {
+// eachFile calls a function with each file of an archived tail.
+func eachFile(archived io.Reader, each func(header *tar.Header, file io.Reader) error) error {
 	files := tar.NewReader(archived)
 	for {
 		file, err := files.Next()
@@ -27,7 +27,7 @@ func eachEntry(archived io.Reader, each func(entry []byte) error) error {
 		if err != nil {
 			return err
 		}
-		if err := eachEntryOfFile(files, file.Size, each); err != nil {
+		if err := each(file, files); err != nil {
 			return err
 		}
 	}
@@ -68,11 +68,11 @@ func (d Deletes) Empty() bool { return len(d[0])+len(d[1]) == 0 }
 func (d Deletes) Archive(to io.Writer, end Position) error {
 	index := end.Index - uint64(len(d))
 	for _, ids := range d {
-		data, err := cbor.Marshal(map[string]any{"delete_points": map[string]any{"ids": append([]pointID{}, ids...)}})
+		data, err := deleteEntry(ids)
 		if err != nil {
 			return err
 		}
-		if err := archiveEntry(to, index, data); err != nil {
+		if err := archiveEntries(to, index, data); err != nil {
 			return err
 		}
 		index++
@@ -80,13 +80,21 @@ func (d Deletes) Archive(to io.Writer, end Position) error {
 	return nil
 }
 
-func archiveEntry(to io.Writer, index uint64, data []byte) error {
-	const seed = 0
-	entry := make([]byte, entrySize(int64(len(data)))-crcSize)
-	binary.LittleEndian.PutUint64(entry, uint64(len(data)))
-	copy(entry[lengthSize:], data)
-	crc := crc32.Update(^bits.Reverse32(seed), castagnoli, entry)
-	content := binary.LittleEndian.AppendUint32(append(header(seed), entry...), crc)
+func deleteEntry(ids []pointID) ([]byte, error) {
+	return cbor.Marshal(map[string]any{"delete_points": map[string]any{"ids": append([]pointID{}, ids...)}})
+}
+
+// archiveEntries writes one file, whose first entry has an index.
+func archiveEntries(to io.Writer, index uint64, entries ...[]byte) error {
+	var crc uint32
+	content := header(crc)
+	for _, data := range entries {
+		entry := make([]byte, entrySize(int64(len(data)))-crcSize)
+		binary.LittleEndian.PutUint64(entry, uint64(len(data)))
+		copy(entry[lengthSize:], data)
+		crc = crc32.Update(^bits.Reverse32(crc), castagnoli, entry)
+		content = binary.LittleEndian.AppendUint32(append(content, entry...), crc)
+	}
 
 	files := tar.NewWriter(to)
 	if err := files.WriteHeader(closedFile(index, int64(len(content)))); err != nil {

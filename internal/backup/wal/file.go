@@ -1,5 +1,5 @@
 // Package wal copies the new entries of a replica's write-ahead log from its volume, as files that a server replays when
-// it loads a snapshot. It changes no entry. Qdrant does not document the format (lib/wal/src/segment.rs).
+// it loads a snapshot. Qdrant does not document the format (lib/wal/src/segment.rs).
 package wal
 
 import (

@@ -35,6 +35,17 @@ type operation struct {
 	DeleteVector *skipped `cbor:"delete_vector_name"`
 }
 
+func decodeOperation(entry []byte) (o operation, err error) {
+	if err := decoding.Unmarshal(entry, &o); err != nil {
+		return o, fmt.Errorf("%w: an entry has an unknown format: %w", ErrCut, err)
+	}
+	return o, nil
+}
+
+func (o operation) payloadUpdate() *selection {
+	return cmp.Or(o.SetPayload, o.OverwritePayload, o.DeletePayload, o.ClearPayload)
+}
+
 type selection struct {
 	Points []pointID `cbor:"points"`
 }
@@ -69,6 +80,29 @@ func (p *points) misfit(schema Schema) (why string) {
 		}
 	}
 	return why
+}
+
+// refusedWhole reports whether the server has refused the only point before it changed anything. It checks names and sizes
+// first, but finds a vector of another kind only while it stores the point.
+func (p *points) refusedWhole(schema Schema) bool {
+	if len(p.Batch.IDs)+len(p.List) != 1 {
+		return false
+	}
+	vectors := byName[Shape]{}
+	for name, shapes := range p.Batch.Vectors {
+		for _, shape := range shapes {
+			vectors[name] = shape
+		}
+	}
+	for _, point := range p.List {
+		vectors = point.Vectors
+	}
+	for name, got := range vectors {
+		if want, known := schema[name]; !known || got.Size != want.Size {
+			return true
+		}
+	}
+	return false
 }
 
 // Schema has the vectors of a collection by name.
