@@ -21,7 +21,7 @@ import (
 // Load writes a sequence of documents at high speed. It sends batches of about the same size over several concurrent
 // streams. The server answers as soon as a batch is in its log. At the end Load waits until all batches are applied
 // and searches find them, and counts the points. As with Upsert, a document with an existing id is replaced, so
-// loading the same documents again is harmless.
+// loading the same documents again is harmless. Under a write_rate_limit, Load uses half of it, and waits for each batch.
 //
 // At most Streams + 1 batches are in memory, or MaxStreams + 1 if that is more. Load encodes a document before it
 // asks the sequence for the next one, in the goroutine that called Load; the sequence may reuse the document after
@@ -77,6 +77,8 @@ type load[T any] struct {
 	collection   *Collection[T]
 	options      LoadOptions
 	maxDocuments int // in a batch
+	pace         *pace
+	waits        bool // for each batch
 	ids          *idset.Set
 	routes       map[any]*route[T] // by shard key
 	deferral     *deferral         // nil if there is none, or no longer
@@ -97,6 +99,11 @@ func (l *load[T]) run(ctx context.Context, documents iter.Seq2[T, error]) (err e
 	}
 	c.server.Store(c.propertiesOf(info))
 	l.stats.Estimated = strictmode.RefusesExact(info)
+	l.pace, l.waits = paceOf(info, l.options.Merge), replicasMayRefuse(info)
+	hidesPoints := info.GetConfig().GetOptimizerConfig().GetPreventUnoptimized()
+	if l.waits && hidesPoints {
+		l.options.DeferIndexing = DeferNever // each batch waits until it is indexed
+	}
 	l.maxDocuments = min(batchLimit(info), fairShare(info, l.options.MaxStreams))
 	if c.schema.Version != "" || l.options.Merge {
 		l.maxDocuments = min(l.maxDocuments, versionedBatch)
@@ -109,7 +116,7 @@ func (l *load[T]) run(ctx context.Context, documents iter.Seq2[T, error]) (err e
 	if err := l.upload(ctx, documents); err != nil {
 		return err
 	}
-	if info.GetConfig().GetOptimizerConfig().GetPreventUnoptimized() {
+	if hidesPoints {
 		// Points only show once they are indexed there: waiting for them without indexing would never end.
 		if err := l.restore(ctx); err != nil {
 			return err

@@ -65,14 +65,17 @@ func (c *Collection[T]) canMerge(o LoadOptions) error {
 	return c.db.supports(qdrant.UpdateMode_InsertOnly)
 }
 
-// send writes a batch without waiting until it is applied.
+// send writes a batch when it is due.
 func (l *load[T]) send(ctx context.Context, batch routedBatch[T]) error {
 	c := batch.to
 	if batch.Len() == 0 {
 		return nil
 	}
+	if err := l.pace.await(ctx, batch.Len()); err != nil {
+		return err
+	}
 	if !l.options.Merge {
-		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_Upsert, false)
+		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_Upsert, l.waits)
 	}
 	// New points are inserted first, because the other operations fail without their point.
 	operations := c.upserts(batch.Batch, Filter{}, qdrant.UpdateMode_InsertOnly)
@@ -90,6 +93,6 @@ func (l *load[T]) send(ctx context.Context, batch routedBatch[T]) error {
 	if len(vectors.Points) > 0 {
 		operations = append(operations, qdrant.NewPointsUpdateUpdateVectors(vectors))
 	}
-	_, err := c.db.Raw().UpdateBatch(retry.Repeatable(ctx), &qdrant.UpdateBatchPoints{CollectionName: c.name, Ordering: c.ordering, Operations: operations})
+	_, err := c.db.Raw().UpdateBatch(retry.Repeatable(ctx), &qdrant.UpdateBatchPoints{CollectionName: c.name, Wait: &l.waits, Ordering: c.ordering, Operations: operations})
 	return err
 }

@@ -99,6 +99,7 @@ func TestLoadKeepsToTheWriteRate(t *testing.T) {
 		fake.config.StrictModeConfig = &qdrant.StrictModeConfig{Enabled: qdrant.PtrOf(true), WriteRateLimit: qdrant.PtrOf(uint32(60))}
 		bucket := limiter{perMinute: 60, tokens: 60, last: time.Now()}
 		fake.onUpsert = func(_ int, request *qdrant.UpsertPoints) error {
+			assert.True(t, request.GetWait())
 			if n := len(request.GetPoints()); n > 5 {
 				return status.Errorf(codes.ResourceExhausted, "%d documents of %d streams do not pass within a minute", n, 6)
 			}
@@ -111,8 +112,8 @@ func TestLoadKeepsToTheWriteRate(t *testing.T) {
 		stats, err := openBooks(t, fake, "books").Load(t.Context(), books(600), LoadOptions{Streams: 6})
 		require.NoError(t, err)
 		assert.Equal(t, uint64(600), stats.Points)
-		assert.Positive(t, stats.Rejected)
-		assert.InDelta(t, 10, time.Since(began).Minutes(), 2, "60 a minute")
+		assert.Zero(t, stats.Rejected)
+		assert.InDelta(t, 20, time.Since(began).Minutes(), 2, "30 a minute")
 	})
 }
 

@@ -207,10 +207,13 @@ func (d definition) create(ctx context.Context, db *vector.DB, name string) erro
 	if !d.serverQuantization && d.Collection.request.GetQuantizationConfig() == nil {
 		settings = append(settings, vector.Quantized(vector.NoQuantization()))
 	}
-	c, err := vector.Open[document](ctx, db, name, settings...)
-	if err != nil {
-		return err
-	}
+	_, err := vector.Open[document](ctx, db, name, settings...)
+	return err
+}
+
+// complete adds the shard keys and the payload indexes.
+func (d definition) complete(ctx context.Context, db *vector.DB, c *vector.Collection[document]) error {
+	name := c.Name()
 	// The next run would find the collection, and leave it as it is.
 	const incomplete = "%w; collection %s is incomplete: delete it before you try again"
 	for _, key := range d.ShardKeys {

@@ -55,6 +55,15 @@ func (d *destination) create(ctx context.Context, as definition) error {
 	if err := as.create(ctx, d.db, d.name); err != nil {
 		return err
 	}
+	if err := d.open(ctx); err != nil {
+		return err
+	}
+	if err := d.raiseMaxTimeout(ctx); err != nil {
+		return err
+	}
+	if err := as.complete(ctx, d.db, d.c); err != nil {
+		return err
+	}
 	return d.open(ctx)
 }
 
@@ -111,6 +120,7 @@ func (d *destination) load(ctx context.Context, all documents, o vector.LoadOpti
 		}
 	}
 	o.Merge = d.update
+	d.warnOfMaxTimeout(ctx)
 	if keyed {
 		return d.c.LoadByShardKey(ctx, checked, func(one document) any { return one.shardKey }, o)
 	}

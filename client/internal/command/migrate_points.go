@@ -96,6 +96,9 @@ func (p *pair) copyMissing(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := p.to.raiseMaxTimeout(ctx); err != nil {
+		return err
+	}
 	if err := p.completeSchema(ctx); err != nil {
 		return err
 	}

@@ -24,3 +24,12 @@ func Within[L uint32 | uint64](n int, limit L) int {
 	}
 	return n
 }
+
+// PeerTimeout is the timeout in seconds with which Qdrant forwards a write by default. No call reports another one.
+const PeerTimeout = 60
+
+// RefusesPeers reports whether a collection would refuse the writes that other peers forward.
+func RefusesPeers(info *qdrant.CollectionInfo) bool {
+	most := Of(info).GetMaxTimeout()
+	return most > 0 && most < PeerTimeout
+}
