@@ -270,7 +270,7 @@ test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pa
 # the tests beside the follower run with the race detector.
 WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
-  ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/...
+  ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/... ./tests/damage/...
 # The tag is for tests/internal/release.
 test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tests that never use the race detector: of the chart, the documents and shepherd's plans (RUN=pattern).
 	@$(call gotest,render,-tags e2e -timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \

@@ -124,3 +124,7 @@ func (c *Client) DeletePoints(ctx context.Context, collection string, shardKey j
 	_, err := c.call(ctx, "deleting points of collection "+collection, http.MethodPost, collectionPath(collection, "points", "delete")+"?wait=true", request)
 	return err
 }
+
+// Suspended reports whether the chart's start script has taken this unloaded replica out of service. Only its own peer
+// knows of that state.
+func (r Replica) Suspended() bool { return r.Dummy && r.State == ManualRecovery }

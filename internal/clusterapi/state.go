@@ -37,6 +37,8 @@ type CollectionState struct {
 	// DiskLimit is the percentage of disk usage from which on strict mode refuses writes; 0 if there is no such limit.
 	// Servers from 1.19 on neither have nor report it: see Quotas.
 	DiskLimit int
+	// MaxTimeout is the longest timeout that strict mode allows, in seconds; 0 if there is no such limit.
+	MaxTimeout int
 	// Shards are all shards, in order. A shard that has lost its last replica appears only here.
 	Shards []ShardID
 	// Replicas are in order of shard, then peer.
@@ -118,9 +120,9 @@ func (w *wireState) state() State {
 }
 
 func (w *wireCollection) state() CollectionState {
-	limit := 0
+	var limit, timeout int
 	if strict := w.Config.StrictMode; strict.Enabled {
-		limit = strict.DiskLimit
+		limit, timeout = strict.DiskLimit, strict.MaxTimeout
 	}
 	return CollectionState{
 		Name:                   w.ID,
@@ -129,6 +131,7 @@ func (w *wireCollection) state() CollectionState {
 		ShardNumber:            w.Config.Params.ShardNumber,
 		WriteConsistencyFactor: w.Config.Params.WriteConsistencyFactor,
 		DiskLimit:              limit,
+		MaxTimeout:             timeout,
 		Shards:                 w.Shards.ids,
 		Replicas:               w.Shards.replicas,
 		Transfers:              w.Transfers,

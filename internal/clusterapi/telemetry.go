@@ -41,8 +41,9 @@ type wireCollection struct {
 			WriteConsistencyFactor int `json:"write_consistency_factor"`
 		} `json:"params"`
 		StrictMode struct {
-			Enabled   bool `json:"enabled"`
-			DiskLimit int  `json:"max_disk_usage_percent"`
+			Enabled    bool `json:"enabled"`
+			DiskLimit  int  `json:"max_disk_usage_percent"`
+			MaxTimeout int  `json:"max_timeout"`
 		} `json:"strict_mode_config"`
 	} `json:"config"`
 	Shards     wireShards       `json:"shards"`

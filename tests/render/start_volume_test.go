@@ -1,6 +1,8 @@
 package render
 
 import (
+	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,6 +46,8 @@ func TestStartOnCollectionsFromOutsideACluster(t *testing.T) {
 const (
 	segment      = "collections/c/0/segments/s/"
 	notLoaded    = "collections/c/shard_0.initializing"
+	statesFile   = "collections/c/0/replica_state.json"
+	twoPeers     = `{"hard_state":{"term":2},"peer_address_by_id":{"1":"http://127.0.0.1:1/","2":"http://127.0.0.2:1/"}}`
 	preservedIDs = ".shepherd/damaged/c/0/segments/s/mutable_id_tracker.versions"
 )
 
@@ -56,10 +60,24 @@ func (p *peer) replica(t *testing.T, except ...string) *peer {
 		segment + "vector_storage/matrix.dat", segment + "vector_storage/deleted.dat",
 	} {
 		if !slices.Contains(except, filepath.Base(name)) {
-			p.file(t, name, "data")
+			p.file(t, name, cmp.Or(contents[filepath.Base(name)], "data"))
 		}
 	}
-	return p.state(t, joined)
+	return p.state(t, twoPeers)
+}
+
+var contents = map[string]string{
+	"segment.json":       `{"config":{"vector_data":{"":{"size":2,"distance":"Dot","storage_type":"Mmap"}}}}`,
+	"replica_state.json": replicaStates(true, `"1":"Active"`),
+}
+
+func replicaStates(local bool, peers string) string {
+	return fmt.Sprintf(`{"is_local":%t,"this_peer_id":1,"peers":{%s}}`, local, peers)
+}
+
+func (p *peer) read(name string) string {
+	text, _ := os.ReadFile(filepath.Join(p.dir, "storage", name)) // a missing file is empty
+	return string(text)
 }
 
 func (p *peer) has(name string) bool {
@@ -101,9 +119,59 @@ func TestStartRemovesOnlyItsOwnFlag(t *testing.T) {
 	}
 }
 
-func TestStartToleratesLoadErrorsOnlyWithPreservedFiles(t *testing.T) {
+func TestWhatAKilledDeleteLeavesIsNoDamage(t *testing.T) {
 	t.Parallel()
-	const tolerant = `[ -n "$QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS" ] || exit 101; rm -r storage/collections; exit 7`
+	type remains struct {
+		missing, file, text string
+		removed             bool
+	}
+	each(t, map[string]remains{
+		"a named vector":        {file: segment + "vector_storage-old/deleted.dat", text: "data"},
+		"a dropped replica":     {missing: "version.info", file: statesFile, text: replicaStates(false, `"2":"Active"`), removed: true},
+		"the last of the shard": {missing: "version.info", file: statesFile, text: replicaStates(false, "")},
+	}, func(t *testing.T, c remains) {
+		p := newPeer(t, "q-qdrant-0", "").replica(t, c.missing).file(t, c.file, c.text)
+		p.start(t).arguments(t)
+		assert.False(t, p.has(notLoaded))
+		assert.Empty(t, p.stderr.String())
+		assert.Equal(t, c.removed, !p.has(segment))
+	})
+}
+
+func TestStartIsolatesADummy(t *testing.T) {
+	t.Parallel()
+	const others = `{"shard_id":1,"from":1,"to":2},{"shard_id":0,"from":12,"to":1}`
+	const own = `,{"shard_id":0,"to_shard_id":3,"from":1,"to":2,"filter":{"must":[{"key":"a"},{"key":"b"}]}}`
+	type dummy struct {
+		own, twin, becomes string
+		repaired, loaded   bool
+		keepsTransfer      bool
+	}
+	each(t, map[string]dummy{
+		"beside an Active twin":    {own: "Active", twin: "Active", becomes: "Dead"},
+		"the last Active one":      {own: "Active", twin: "Dead", becomes: "ManualRecovery"},
+		"still damaged":            {own: "ManualRecovery", twin: "Dead", becomes: "ManualRecovery"},
+		"repaired":                 {own: "ManualRecovery", twin: "Dead", repaired: true, becomes: "Active", loaded: true, keepsTransfer: true},
+		"repaired, but outdated":   {own: "ManualRecovery", twin: "Active", repaired: true, becomes: "Dead"},
+		"killed while it is wiped": {own: "Recovery", twin: "Active", repaired: true, becomes: "Recovery", keepsTransfer: true},
+	}, func(t *testing.T, c dummy) {
+		states := func(own string) string { return replicaStates(true, fmt.Sprintf(`"2":%q,"1":%q`, c.twin, own)) }
+		p := newPeer(t, "q-qdrant-0", "").replica(t, "version.info").file(t, statesFile, states(c.own))
+		p.file(t, notLoaded, segment).file(t, "collections/c/shard_transfers", "["+others+own+"]").file(t, "../init/start-now", "")
+		if c.repaired {
+			p.file(t, segment+"version.info", "data")
+		}
+		p.start(t).arguments(t)
+		assert.Equal(t, states(c.becomes), p.read(statesFile))
+		assert.Equal(t, c.loaded, !p.has(notLoaded))
+		assert.Equal(t, c.keepsTransfer, p.read("collections/c/shard_transfers") != "["+others+"]")
+	})
+}
+
+func TestStartUnloadsAReplicaOnlyWithPreservedFiles(t *testing.T) {
+	t.Parallel()
+	const tolerant = `echo 'Failed to load local shard "/a/collections/c/0", initializing'
+		[ -e storage/` + notLoaded + ` ] || exit 101; rm -r storage/collections; exit 7`
 	type start struct {
 		server, earlier, preserved, says string
 		code                             int
@@ -111,7 +179,7 @@ func TestStartToleratesLoadErrorsOnlyWithPreservedFiles(t *testing.T) {
 	each(t, map[string]start{
 		"a damaged replica":       {server: tolerant, code: 7, preserved: "data"},
 		"earlier files stay":      {server: tolerant, code: 7, earlier: "earlier", preserved: "earlier"},
-		"other damage":            {server: "exit 101", code: 101, preserved: "data", says: "kubectl shepherd replace q-qdrant-0"},
+		"other damage":            {server: "exit 101", code: 101, says: "kubectl shepherd replace q-qdrant-0"},
 		"a panic after the start": {server: "touch .qdrant-initialized; exit 101", code: 101},
 	}, func(t *testing.T, c start) {
 		p := newPeer(t, "q-qdrant-0", withShepherd).replica(t)
@@ -122,7 +190,6 @@ func TestStartToleratesLoadErrorsOnlyWithPreservedFiles(t *testing.T) {
 		require.Error(t, <-p.start(t).done)
 		assert.Equal(t, c.code, p.cmd.ProcessState.ExitCode())
 		assert.Contains(t, p.stderr.String(), c.says)
-		preserved, _ := os.ReadFile(filepath.Join(p.dir, "storage", preservedIDs))
-		assert.Equal(t, c.preserved, string(preserved))
+		assert.Equal(t, c.preserved, p.read(preservedIDs))
 	})
 }

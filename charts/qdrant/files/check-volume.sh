@@ -8,6 +8,24 @@ preserve() {
     refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
   fi
 }
+# unload keeps the server from loading a replica. The server's own flags are empty, and ours have the reason.
+unload() {
+  preserve "$1"
+  echo "$2" > "${1%/*}/shard_${1##*/}.initializing"
+}
+# read_states reads what this peer knows of a replica's shard. It sets self to its own id, state to that of its own
+# replica, and twins to the other replicas, as "ID":"STATE".
+read_states() {
+  local peers=''
+  states='' self='' state=''
+  { read -r states < "$1/replica_state.json"; } 2>/dev/null || true
+  if [[ $states =~ \"this_peer_id\":([0-9]+) ]]; then self=${BASH_REMATCH[1]}; fi
+  if [[ $states =~ \"peers\":\{([^}]*) ]]; then peers=${BASH_REMATCH[1]}; fi
+  if [[ $peers =~ \"$self\":\"([A-Za-z]+) ]]; then state=${BASH_REMATCH[1]}; fi
+  twins=${peers/\"$self\":\"$state\"/}
+}
+has_active_twin() { [[ $twins = *'"Active"'* ]]; }
+is_only_peer() { ! grep -qs '://.*://' storage/raft_state.json; }
 # A segment whose creation was interrupted has no points, and the server may delete it.
 has_points() {
   [[ $1 != *.deleted ]] &&
@@ -25,39 +43,78 @@ has_ids() {
     [ -s "$1/id_tracker.i2e" ]
   fi
 }
+# A kill during the deletion of a named vector leaves a part of a directory that the segment does not use.
+uses_vectors() {
+  local name=${2#"$1"/vector_storage} config
+  config=$(<"$1/segment.json")
+  [[ $config =~ \""${name#-}"\":\{\"size\"[^{]*\"storage_type\":\"([A-Za-z]*) && ${BASH_REMATCH[1]} != Empty ]]
+}
 # The server creates a missing file of vectors anew, and then serves the points without them.
 has_vectors() {
   local storage
   for storage in "$1"/vector_storage*; do
-    if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then return 1; fi
+    if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then
+      if [ ! -s "$1/segment.json" ] || uses_vectors "$1" "$storage"; then return 1; fi
+    fi
   done
 }
 # The server deletes a segment without a version.
 complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
+# A kill during the drop of a replica leaves a part of it, which the server would load if the shard came back.
+finish_drop() {
+  if has_active_twin; then rm -rf "$1"/{wal,{newest,oldest}_clocks.json,applied_seq.json,segments{_manifest.json,}}; fi
+}
+# set_aside moves a collection that lacks a file away, because the server deletes it when a client creates that name
+# again. Beside other peers, the consensus could bring the collection back with empty replicas that count as Active.
+set_aside() {
+  is_only_peer || refuse "$2 is empty or missing. $remedy"
+  mkdir -p storage/.shepherd/unreadable
+  mv "$1" "storage/.shepherd/unreadable/${1##*/}.$EPOCHSECONDS"
+  say "warning: $2 is empty or missing"
+}
+# reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
+# keeps its flag, because the server may have deleted a part of it.
+reconsider() {
+  [ -s "$1" ] || return 0
+  case $state in
+    Active | '') rm "$1" ;;
+    ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+  esac
+}
 # check_replica finds the damage with which the server would start, and lose points.
 check_replica() {
   local replica=$1 collection=${1%/*} segment file
-  # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
   local flag=$collection/shard_${replica##*/}.initializing
-  if [ -s "$flag" ]; then rm "$flag"; fi
+  read_states "$replica"
+  reconsider "$flag"
+  if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
+  if [[ $states = *'"is_local":false'* ]]; then
+    finish_drop "$replica"
+    return
+  fi
   for segment in "$replica"/segments/*; do
     has_points "$segment" || continue
     for file in "$collection/config.json" "$replica/replica_state.json"; do
-      [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+      [ -s "$file" ] || { set_aside "$collection" "$file"; return; }
     done
-    if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
-    say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See docs/operations/damaged-files.md"
-    preserve "$replica"
-    echo "$segment" > "$flag"
+    if complete_segment "$segment"; then continue; fi
+    say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See $page"
+    if ! has_active_twin; then
+      say "to give up the points of that segment: kubectl exec ${POD_NAME:-POD} -c qdrant --" \
+        "mv ${segment@Q} storage/.shepherd/ && kubectl delete pod ${POD_NAME:-POD}"
+    fi
+    unload "$replica" "$segment"
   done
 }
-# each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+# each_replica calls a function with each directory. The server deletes shard_config.json first when it deletes a shard.
 each_replica() {
   local replica
   for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
-    if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+    if [ -e "$replica/shard_config.json" ]; then "$1" "$replica"; fi
   done
 }
-remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
 rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
 each_replica check_replica
+for aside in storage/.shepherd/unreadable/{*,.[!.]*}; do
+  if [ -e "$aside" ]; then say "warning: the server runs without the damaged collection in $aside. See $page"; fi
+done

@@ -104,7 +104,15 @@ fi
 arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
 {{- end }}
 
+page=docs/operations/damaged-files.md
+{{- if .shepherd }}
+remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore ($page)"
+{{- else }}
+remedy="A peer with a damaged volume must be replaced, or restored ($page)"
+{{- end }}
 {{ .root.Files.Get "files/check-volume.sh" | trim }}
+
+{{ tpl (.root.Files.Get "files/isolate-replicas.sh.tpl") . | trim }}
 {{- if .shepherd }}
 
 # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
@@ -190,7 +198,7 @@ ends() {
   [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
 }
 enforce() {
-  until fenced; do
+  until fenced || has_active_dummy; do
     kill -0 "$server" || return 0
     sleep 0.5
   done
@@ -201,15 +209,19 @@ enforce() {
 # The server creates this file when it has loaded its collections. Its code 101 is a panic.
 loaded=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
 failed_to_load() { [[ $stopping = no && $code = 101 && ! -e $loaded ]]; }
-# tolerance lets the server start without the replicas that it cannot load. It is set only after their files are preserved.
-tolerance=()
+# Only a trial shows whether a suspended replica has been repaired.
+if [ -n "$(find storage/collections -mindepth 2 -maxdepth 2 -name '*.suspended' 2>/dev/null)" ]; then
+  unload_unloadable "$@"
+fi
+tried=no
 while :; do
+  isolate_dummies
   if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
   while fenced; do
     if ends; then exit 0; fi
     sleep 0.5
   done
-  env "${tolerance[@]}" ./qdrant "${arguments[@]}" "$@" &
+  ./qdrant "${arguments[@]}" "$@" &
   server=$!
   enforce >/dev/null 2>&1 &
   # Handle a stop that arrived before the server was started.
@@ -220,14 +232,14 @@ while :; do
     wait "$server" || code=$?
     kill -0 "$server" 2>/dev/null || break
   done
-  if failed_to_load && [ "${#tolerance[@]}" = 0 ]; then
+  if failed_to_load && [ "$tried" = no ]; then
     say 'the server has failed to start: trying again without the replicas that it cannot load'
-    each_replica preserve
-    tolerance=(QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true)
+    server='' tried=yes
+    unload_unloadable "$@"
   elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
     break
   else
-    tolerance=()
+    tried=no
   fi
   [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
   server='' finisher=''
@@ -249,5 +261,6 @@ if [[ $stopping = no && $code =~ ^(1|101)$ && ! -e $loaded ]]; then
 fi
 exit "$code"
 {{- else }}
+isolate_dummies
 exec ./qdrant "${arguments[@]}" "$@"
 {{- end }}

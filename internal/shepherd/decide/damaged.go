@@ -33,18 +33,51 @@ func damagedShards(p topology.ClusterState, recreating map[clusterapi.PeerID]boo
 	var notes []Note
 	for _, c := range p.Collections {
 		var shards []clusterapi.ShardID
+		var outdated []string
 		for _, s := range c.Shards {
 			if slices.ContainsFunc(s.Replicas, damaged) && !p.WholeWithout(s) {
 				shards = append(shards, s.ID)
+				outdated = append(outdated, outdatedReplicas(p, s)...)
 			}
 		}
 		if len(shards) == 0 {
 			continue
 		}
-		text := fmt.Sprintf("shards %v of collection %s could not be loaded, and no Active replica answers: their files are kept; "+
-			"unless a peer with a replica comes back, run shepherd restore --collections %[2]s --as %[2]s-restored "+
-			"(docs/operations/damaged-files.md)", shards, c.Name)
+		text := fmt.Sprintf("shards %v of collection %s could not be loaded, and no Active replica answers: their files are kept; ", shards, c.Name)
+		if len(outdated) > 0 {
+			text += FirstNames(outdated, MostNames) + ": such a replica may be newer than your backup, so consider it first; otherwise, "
+		}
+		text += fmt.Sprintf("unless a peer with a replica comes back, run shepherd restore --collections %s --as %[1]s-restored "+
+			"(docs/operations/damaged-files.md)", c.Name)
 		notes = append(notes, Note{Reason: ShardDamaged, Subject: c.Name, Text: text, Warning: true, Count: len(shards)})
+	}
+	return notes
+}
+
+// outdatedReplicas describes the replicas that are not Active and have points.
+func outdatedReplicas(p topology.ClusterState, s topology.Shard) (texts []string) {
+	for _, r := range s.Replicas {
+		if r.State != clusterapi.Active && r.Points > 0 {
+			texts = append(texts, fmt.Sprintf("%s has a %s replica of shard %d with %d points", p.Name(r.Peer), r.State, s.ID, r.Points))
+		}
+	}
+	return texts
+}
+
+// stoppedConsensus reports the members that answer, and take no part in the consensus.
+func stoppedConsensus(p topology.ClusterState) (notes []Note) {
+	unloaded := func(r topology.ShardReplica) bool { return r.State == topology.Dummy }
+	for _, m := range p.Members {
+		removed := !p.Joined(m.ID) && p.Size() > 0
+		if !m.Answers || m.Working || removed {
+			continue
+		}
+		page := "docs/alerts/QdrantConsensusStopped.md"
+		if slices.ContainsFunc(p.Replicas(m.ID), unloaded) {
+			page = "docs/operations/damaged-files.md"
+		}
+		text := fmt.Sprintf("the consensus of %s has stopped: if that lasts, delete its pod (%s)", m, page)
+		notes = append(notes, Note{Reason: ConsensusStopped, Subject: m.String(), Text: text, Warning: true})
 	}
 	return notes
 }

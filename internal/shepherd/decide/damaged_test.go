@@ -29,3 +29,33 @@ func TestOnlyDamagedReplicasAreRecreatedOrReported(t *testing.T) {
 	require.Len(t, notes, 1)
 	assert.Regexp(t, `^shards \[0\] of collection words .* shepherd restore --collections words `, notes[0].Text)
 }
+
+func TestTheNotesNameADeadReplicaAndAStoppedConsensus(t *testing.T) {
+	t.Parallel()
+	p := topology.ClusterState{
+		Members: []topology.Member{
+			{ID: 1, Pod: "q-0", Answers: true, Reported: true, KnownBy: 1},
+			{ID: 2, Pod: "q-1", Answers: true, Reported: true, KnownBy: 1, Working: true},
+			{ID: 3, Pod: "removed", Answers: true},
+		},
+		Collections: []topology.Collection{{Name: "words", Shards: []topology.Shard{
+			{Replicas: []topology.Replica{{Peer: 1, State: topology.Dummy}, {Peer: 2, State: clusterapi.Dead, Points: 900}}},
+		}}},
+	}
+	notes := append(damagedShards(p, recreatingPeers(p, History{})), stoppedConsensus(p)...)
+	require.Len(t, notes, 2)
+	assert.Regexp(t, `\(q-1\) has a Dead replica of shard 0 with 900 points.* shepherd restore`, notes[0].Text)
+	assert.Regexp(t, `\(q-0\) has stopped.*damaged-files.md`, notes[1].Text)
+}
+
+func TestASuspendedReplicaIsResyncedOnlyOnceItIsDead(t *testing.T) {
+	t.Parallel()
+	view := func(r clusterapi.Replica) map[string]clusterapi.CollectionState {
+		return map[string]clusterapi.CollectionState{"words": {Name: "words", Replicas: []clusterapi.Replica{r}}}
+	}
+	suspended := view(clusterapi.Replica{Peer: 1, State: clusterapi.ManualRecovery, Dummy: true})
+	for state, want := range map[clusterapi.ReplicaState][]string{clusterapi.Active: nil, clusterapi.Dead: {"shard words/0"}} {
+		leaders := view(clusterapi.Replica{Peer: 1, State: state})
+		assert.Equal(t, want, CompareStates(topology.Member{ID: 2}, topology.Member{ID: 1}, leaders, suspended).Lacks, state)
+	}
+}

@@ -19,6 +19,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 		return w, nil, nil
 	}
 	w.Repair = true
+	w.Restoring = h.Restoring
 	w.Recreate = recreatingPeers(p, h)
 	if mayBalance(f, h) && s.Strategy != "" {
 		w.Strategy = s.Strategy
@@ -30,6 +31,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	notes = append(notes, enterMembers(w, f, p, s, staying, replacement)...)
 	notes = append(notes, replacement.notes...)
 	notes = append(notes, damagedShards(p, w.Recreate)...)
+	notes = append(notes, stoppedConsensus(p)...)
 	notes = append(notes, blockedGrowth(f)...)
 	notes = append(notes, waitingPods(f, p.At)...)
 	notes = append(notes, majorityLost(f, p)...)

@@ -90,12 +90,27 @@ func (d *difference) compareCollection(self clusterapi.PeerID, theirs, own clust
 	for _, t := range append(onlyIn(theirs.Transfers, own.Transfers), onlyIn(own.Transfers, theirs.Transfers)...) {
 		lacks[t.Shard] = true
 	}
+	for _, shard := range append(suspendedShards(own, theirs), suspendedShards(theirs, own)...) {
+		delete(lacks, shard)
+	}
 	for _, shard := range slices.Sorted(maps.Keys(lacks)) {
 		d.Lacks = append(d.Lacks, "shard "+plan.ShardName{Collection: own.Name, Shard: shard}.String())
 	}
 	for _, shard := range slices.Sorted(maps.Keys(more)) {
 		d.Extra = append(d.Extra, "shard "+plan.ShardName{Collection: own.Name, Shard: shard}.String())
 	}
+}
+
+// suspendedShards returns the shards on which two views differ on purpose: one has suspended its replica, and the other
+// counts it as Active.
+func suspendedShards(view, other clusterapi.CollectionState) (shards []clusterapi.ShardID) {
+	states := replicasOf(other)
+	for _, r := range view.Replicas {
+		if r.Suspended() && states[replicaKey{r.Shard, r.Peer}] == clusterapi.Active {
+			shards = append(shards, r.Shard)
+		}
+	}
+	return shards
 }
 
 func peersOf(m topology.Member) string {

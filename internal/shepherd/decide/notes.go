@@ -47,6 +47,10 @@ const (
 	FenceLifted     = "FenceLifted"
 	GrowthBlocked   = "GrowthBlocked"
 	Omitted         = "Omitted"
+
+	ConsensusStopped = "ConsensusStopped"
+	UnsafeTimeout    = "UnsafeTimeout"
+	RolloutStuck     = "RolloutStuck"
 )
 
 // slowStart is how long a start may wait for others before it is reported: a pod may have to pull images and wait for

@@ -45,8 +45,8 @@ type shard struct {
 	// factor is the replication factor of the collection. It says nothing about a keyed shard.
 	factor int
 	keyed  bool
-	// least is the fewest replicas that a keyed shard should have.
-	least int
+	// least is the fewest replicas that a keyed shard should have, and raised what it has added to factor.
+	least, raised int
 	// frozen says why the shard must not be changed; empty if it may be.
 	frozen string
 	// uncompared is true while a received replica is not known to equal its source.
@@ -79,7 +79,7 @@ func newDraft(p topology.ClusterState, w Goal) *draft {
 		c := &d.picture.Collections[i]
 		for j := range c.Shards {
 			s := &shard{Shard: &c.Shards[j], name: ShardName{c.Name, c.Shards[j].ID}, factor: max(1, c.ReplicationFactor), keyed: c.Keyed}
-			s.least = c.MinReplicas
+			s.least, s.raised = c.MinReplicas, c.Raised
 			s.frozen = frozen(p, *c, *s.Shard, joined)
 			d.shards = append(d.shards, s)
 			if s.Key != "" {
@@ -172,11 +172,19 @@ func (d *draft) wanted(s *shard) int {
 	if !s.keyed {
 		return s.factor
 	}
+	return max(d.declared(s), s.least)
+}
+
+// declared is wanted without the least replication factor.
+func (d *draft) declared(s *shard) int {
+	if !s.keyed {
+		return s.factor - s.raised
+	}
 	count := len(s.Replicas)
 	for _, group := range d.surplus(s) {
 		count -= len(group) - 1
 	}
-	return max(count, s.least)
+	return count
 }
 
 // source returns the live peer to copy the shard from: of those with an Active replica, one that is not in doubt

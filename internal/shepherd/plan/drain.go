@@ -15,6 +15,9 @@ func (d *draft) repair() {
 	}
 	for _, s := range d.shards {
 		wanted := min(d.wanted(s), len(d.targets))
+		if d.goal.Restoring {
+			wanted = min(wanted, d.declared(s))
+		}
 		if s.frozen != "" && d.kept(s) < wanted {
 			d.hinder(s, 0, Frozen, fmt.Sprintf("shard %s has %d of %d copies, and gets no more now: %s", s.name, d.kept(s), wanted, s.frozen))
 		}

@@ -24,3 +24,22 @@ func TestMinReplicas(t *testing.T) {
 		assert.Equal(t, len(want) == 0, whole, collection)
 	}
 }
+
+func TestARestoreSuspendsOnlyTheAdditionsForMinReplicas(t *testing.T) {
+	t.Parallel()
+	for collection, want := range map[string][]Kind{
+		"a/1: 1":     {RemovePeer},
+		"a/1: k@1":   {RemovePeer},
+		"a/2: 1":     {ReplicateShard, RemovePeer},
+		"a/1: 1,3":   {MoveShard, RemovePeer},
+		"a/1: k@1,3": {MoveShard, RemovePeer},
+	} {
+		p := drawn(t, "1 2 3", collection).WithMinReplicas(2)
+		goal := Goal{Strategy: None, Repair: true, Restoring: true, Targets: peers(1, 2), Leaving: peers(3)}
+		var kinds []Kind
+		for _, move := range Make(p, goal).Moves {
+			kinds = append(kinds, move.Kind)
+		}
+		assert.Equal(t, want, kinds, collection)
+	}
+}

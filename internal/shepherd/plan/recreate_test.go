@@ -4,6 +4,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
 func TestRecreate(t *testing.T) {
@@ -29,4 +32,18 @@ func TestRecreate(t *testing.T) {
 		goal := Goal{Strategy: None, Recreate: peers(1, 2, 4), Full: peers(4)}
 		assert.ElementsMatch(t, test.want, lines(Make(p, goal).Moves), test.name)
 	}
+}
+
+func TestRecreateNeedsRoomBesideThePreservedFiles(t *testing.T) {
+	t.Parallel()
+	p := drawn(t, "1 2", "a/2: 1y,2")
+	p.Find("a", 0).Replicas[1].Bytes = 30 << 30
+	goal := Goal{Strategy: None, Recreate: peers(1), Room: map[clusterapi.PeerID]Room{1: {Known: true, Free: 30 << 30}}}
+	plan := Make(p, goal)
+	assert.Empty(t, plan.Moves)
+	require.Len(t, plan.Blocked, 1)
+	assert.Contains(t, plan.Blocked[0].Reason, "storage/.shepherd/damaged/a/0/segments")
+
+	goal.Room[1] = Room{Known: true, Free: 40 << 30}
+	assert.Len(t, Make(p, goal).Moves, 1)
 }

@@ -28,10 +28,13 @@ func Reserve(size int64) int64 {
 // lacks that. A peer whose space is unknown lacks none.
 func (w Goal) lacks(id clusterapi.PeerID, arriving, bytes int64) (needs int64, lacks bool) {
 	room := w.Room[id]
-	all := arriving + bytes
-	needs = all + max(all/10, Reserve(room.Size))
-	return needs, room.Known && needs > room.Free
+	return room.needed(arriving + bytes), !room.Holds(arriving + bytes)
 }
+
+// Holds reports whether shards of that size fit, or may fit because the space is unknown.
+func (r Room) Holds(bytes int64) bool { return !r.Known || r.needed(bytes) <= r.Free }
+
+func (r Room) needed(bytes int64) int64 { return bytes + max(bytes/10, Reserve(r.Size)) }
 
 // avoids reports whether the peer is a bad target for the shard, because it failed to take it or was full.
 func (w Goal) avoids(shard ShardName, id clusterapi.PeerID) bool {

@@ -39,6 +39,9 @@ type Goal struct {
 	// Strategy says how to balance. Repair says whether to create replicas that are missing.
 	Strategy Strategy
 	Repair   bool
+	// Restoring suspends the additions for the least replication factor, because a restore uploads a shard again if it
+	// gets another replica meanwhile.
+	Restoring bool
 	// Recreate are the peers on which replicas that could not be loaded are copied again.
 	Recreate map[clusterapi.PeerID]bool
 	// GivenUp are shards whose loss a person has accepted. Overwrite are those of which that person also gave up the

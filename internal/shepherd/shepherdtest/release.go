@@ -27,6 +27,7 @@ import (
 	k8stesting "k8s.io/client-go/testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -57,7 +58,20 @@ type Release struct {
 func New(t testing.TB, n int, options qdranttest.Options) *Release {
 	t.Helper()
 	options.Domain = Domain
-	w := &Release{Cluster: qdranttest.Start(t, n, options)}
+	cluster := qdranttest.Start(t, n, options)
+	var peers []clusterapi.PeerID
+	for _, server := range cluster.Servers() {
+		peers = append(peers, clusterapi.PeerID(server.ID()))
+	}
+	w := OfPeers(peers)
+	w.Cluster = cluster
+	w.Env["SHEPHERD_API_KEY"] = options.APIKey
+	return w
+}
+
+// OfPeers returns a release of servers that the caller runs, and that RunWith reaches.
+func OfPeers(peers []clusterapi.PeerID) *Release {
+	w, n := &Release{}, len(peers)
 	in := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: Namespace, Name: name, UID: "uid-of-x"}
 	}
@@ -73,19 +87,19 @@ func New(t testing.TB, n int, options qdranttest.Options) *Release {
 		&coordinationv1.Lease{ObjectMeta: in("q-tend")},
 		&coordinationv1.Lease{ObjectMeta: in("q-stop")},
 	}
-	for _, server := range w.Cluster.Servers() {
-		pod := &corev1.Pod{ObjectMeta: in(server.Name()), Status: corev1.PodStatus{
+	for ordinal, peer := range peers {
+		name := fmt.Sprint(StatefulSet, "-", ordinal)
+		pod := &corev1.Pod{ObjectMeta: in(name), Status: corev1.PodStatus{
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}}
-		pod.Labels = map[string]string{"statefulset.kubernetes.io/pod-name": server.Name(), "topology.kubernetes.io/zone": "a"}
-		claim := &corev1.PersistentVolumeClaim{ObjectMeta: in("qdrant-storage-" + server.Name())}
-		claim.Annotations = map[string]string{protocol.AnnotationPeer: fmt.Sprint(server.ID())}
+		pod.Labels = map[string]string{"statefulset.kubernetes.io/pod-name": name, "topology.kubernetes.io/zone": "a"}
+		claim := &corev1.PersistentVolumeClaim{ObjectMeta: in("qdrant-storage-" + name)}
+		claim.Annotations = map[string]string{protocol.AnnotationPeer: peer.String()}
 		objects = append(objects, pod, claim)
 	}
 	w.API = fake.NewClientset(objects...)
 	w.Env = map[string]string{
 		"SHEPHERD_NAMESPACE": Namespace, "SHEPHERD_STATEFULSET": StatefulSet, "SHEPHERD_DOMAIN": Domain, "SHEPHERD_POD": "tend-1",
-		"SHEPHERD_API_KEY": options.APIKey,
 	}
 	return w
 }

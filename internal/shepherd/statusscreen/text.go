@@ -160,10 +160,15 @@ func (s Status) next(out *strings.Builder) {
 		if s.DecidedAt.IsZero() {
 			fmt.Fprintln(out, "  (an estimate: tend has published no current decision)")
 		}
-	case s.Held == "":
+	case s.Held != "":
+	case slices.ContainsFunc(s.Peers, Peer.lacksConsensus):
+		fmt.Fprintln(out, "  tend cannot restart a stopped consensus: see docs/alerts/QdrantConsensusStopped.md")
+	default:
 		fmt.Fprintln(out, "  nothing to do")
 	}
 }
+
+func (p Peer) lacksConsensus() bool { return strings.HasPrefix(p.State, "consensus ") }
 
 // Text returns the effect of the change as text.
 func (r Resize) Text() string {

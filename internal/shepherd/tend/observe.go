@@ -93,14 +93,10 @@ func (l *loop) observe(ctx context.Context) (topology.ClusterState, error) {
 	if ctx.Err() != nil {
 		return p, ctx.Err()
 	}
-	p = f.WithoutLostVoters(p)
-	restoring := l.options.Restoring != nil && l.options.Restoring()
-	if !restoring { // a restore uploads a shard again if it gets another replica meanwhile
-		p = p.WithMinReplicas(l.options.Settings.MinReplicationFactor)
-	}
+	p = f.WithoutLostVoters(p).WithMinReplicas(l.options.Settings.MinReplicationFactor)
 	l.snapshot = l.history.Observe(f, p, time.Now())
 	l.history.Avoid, l.history.Copying = l.targets.avoid(time.Now()), l.options.Copying != nil && l.options.Copying()
-	l.history.Restoring = restoring
+	l.history.Restoring = l.options.Restoring != nil && l.options.Restoring()
 	l.pods = map[clusterapi.PeerID]string{}
 	for _, view := range views {
 		if view.Err == nil {

@@ -93,9 +93,13 @@ type Collection struct {
 	WriteConsistencyFactor int
 	// MinReplicas also holds for shards with a key: see WithMinReplicas.
 	MinReplicas int
+	// Raised is what MinReplicas has added to ReplicationFactor.
+	Raised int
 	// DiskLimit is the percentage of disk usage from which on strict mode refuses writes, as servers before 1.19 report
 	// it; 0 if there is none.
 	DiskLimit int
+	// MaxTimeout is that of strict mode, in seconds; 0 if there is none.
+	MaxTimeout int
 	// Keyed is true if its shards belong to shard keys.
 	Keyed      bool
 	Resharding bool

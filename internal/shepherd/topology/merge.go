@@ -176,6 +176,7 @@ func (c *mergedCollection) add(by clusterapi.PeerID, said *clusterapi.Collection
 	c.ReplicationFactor = max(c.ReplicationFactor, said.ReplicationFactor)
 	c.WriteConsistencyFactor = max(c.WriteConsistencyFactor, said.WriteConsistencyFactor)
 	c.DiskLimit = max(c.DiskLimit, said.DiskLimit)
+	c.MaxTimeout = max(c.MaxTimeout, said.MaxTimeout)
 	c.Resharding = c.Resharding || said.Resharding
 	for _, id := range said.Shards {
 		c.shard(id)
@@ -201,12 +202,15 @@ func (s *mergedShard) addReplica(said *clusterapi.Replica) {
 	s.key = cmp.Or(s.key, said.ShardKey)
 	i := slices.IndexFunc(s.replicas, func(r mergedReplica) bool { return r.peer == said.Peer })
 	if i < 0 {
-		s.replicas = append(s.replicas, mergedReplica{said.Peer, said.State, said.State, 1})
-		return
+		i = len(s.replicas)
+		s.replicas = append(s.replicas, mergedReplica{peer: said.Peer, worst: said.State})
 	}
 	r := &s.replicas[i]
 	r.reports++
-	s.differ = s.differ || said.State != r.first
+	if !said.Suspended() {
+		r.first = cmp.Or(r.first, said.State)
+		s.differ = s.differ || said.State != r.first
+	}
 	if health(said.State) > health(r.worst) {
 		r.worst = said.State
 	}

@@ -17,6 +17,7 @@ func (p ClusterState) WithMinReplicas(least int) ClusterState {
 			continue
 		}
 		c.MinReplicas = least
+		c.Raised = max(0, least-c.ReplicationFactor)
 		c.ReplicationFactor = max(c.ReplicationFactor, least)
 	}
 	return p

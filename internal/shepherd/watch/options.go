@@ -1,6 +1,6 @@
-// Package watch is the sidecar of a server: it decides when its pod is ready and when it may stop. It never moves a
-// shard. Both decisions are pure functions of a picture of the cluster; the rest of the package observes the cluster,
-// keeps state and answers requests.
+// Package watch is the sidecar of a server: it decides when its pod is ready, when it may stop, and how it starts with
+// a damaged replica. It never moves a shard. The decisions are pure functions of a picture of the cluster; the rest of
+// the package observes the cluster, keeps state and answers requests.
 package watch
 
 import (

@@ -18,8 +18,8 @@ const preservedDir = ".shepherd/damaged"
 // releaseEvery is short, because the links also keep the segments that optimizers delete.
 const releaseEvery = 15 * time.Second
 
-// releasePreserved deletes preserved files that are no longer needed, until the context ends.
-func (w *watcher) releasePreserved(ctx context.Context) {
+// followPreserved looks after the replicas whose files are preserved, until the context ends.
+func (w *watcher) followPreserved(ctx context.Context) {
 	ticker := time.NewTicker(releaseEvery)
 	defer ticker.Stop()
 	for {
@@ -27,12 +27,13 @@ func (w *watcher) releasePreserved(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			w.releaseOnce(ctx)
+			w.reconcilePreserved(ctx)
 		}
 	}
 }
 
-func (w *watcher) releaseOnce(ctx context.Context) {
+// reconcilePreserved clears the way for their recovery, and deletes the files that are no longer needed.
+func (w *watcher) reconcilePreserved(ctx context.Context) {
 	root := filepath.Join(w.options.Storage, preservedDir)
 	replicas, _ := fs.Glob(os.DirFS(root), "*/*")
 	if len(replicas) == 0 {
@@ -42,6 +43,7 @@ func (w *watcher) releaseOnce(ctx context.Context) {
 	targets := w.targets(w.ordinals(), func(reader topology.Reader) topology.Reader { return reader })
 	state, _ := topology.Observe(ctx, targets, w.options.AskTimeout)
 	seen, _ := w.seen()
+	w.deactivateBlockingDummies(ctx, state, seen.self.Peer)
 	for _, replica := range replicas {
 		if !dispensable(state, seen.self.Peer, replica) {
 			continue

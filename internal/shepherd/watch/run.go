@@ -70,7 +70,7 @@ func Run(ctx context.Context, options Options) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	background.Go(func() { w.fence.Run(ctx) })
-	background.Go(func() { w.releasePreserved(ctx) })
+	background.Go(func() { w.followPreserved(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
 	defer ticker.Stop()
 	for {

@@ -79,6 +79,7 @@ func (w *watcher) handler() http.Handler {
 		}
 		answer(response, http.StatusOK, v.Why)
 	})
+	mux.HandleFunc("POST /dummies", w.answerDummies)
 	mux.HandleFunc("POST "+protocol.SyncPath, func(response http.ResponseWriter, _ *http.Request) {
 		if err := syncVolume(w.options.Storage); err != nil {
 			answer(response, http.StatusInternalServerError, "syncing the data volume: "+err.Error())

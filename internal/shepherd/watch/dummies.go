@@ -1,0 +1,159 @@
+package watch
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net/http"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+const (
+	// deactivateTimeout is below the 30 seconds for which the start script waits for an answer.
+	deactivateTimeout = 15 * time.Second
+	mostDummiesBytes  = 4 << 20
+)
+
+// answerDummies answers the start script. Its request has a line COLLECTION/SHARD for each replica. The answer has a line
+// verdict=WORD for each, and one line wait=REASON.
+func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Request) {
+	dummies, err := readDummies(os.DirFS(w.options.Storage), io.LimitReader(request.Body, mostDummiesBytes))
+	if err != nil {
+		answer(response, http.StatusBadRequest, "wait="+err.Error())
+		return
+	}
+	ctx := request.Context()
+	others := w.lookAtOthers(ctx)
+	free, size, err := w.options.Space(w.options.Storage)
+	room := plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
+
+	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
+	defer cancel()
+	var verdicts strings.Builder
+	wait := ""
+	for i, decision := range decideDummies(others, dummies, room) {
+		d := dummies[i]
+		if decision.deactivateBy != 0 {
+			w.deactivate(ctx, others, d.name, d.peer, decision.deactivateBy)
+		} else {
+			w.abortTransfersFrom(ctx, others, d.name, d.peer)
+		}
+		fmt.Fprintf(&verdicts, "verdict=%s\n", decision.verdict)
+		wait = cmp.Or(wait, decision.wait)
+	}
+	answer(response, http.StatusOK, verdicts.String()+"wait="+wait)
+}
+
+// lookAtOthers finds the peers without the own server, which would list them.
+func (w *watcher) lookAtOthers(ctx context.Context) topology.ClusterState {
+	bounded, cancel := context.WithTimeout(ctx, w.options.AskTimeout)
+	defer cancel()
+	_, _ = w.lookAtKubernetes(bounded) // for the number of pods; it logs its errors
+	return w.observe(ctx, &topology.Observer{Timeout: w.options.AskTimeout}, func(reader topology.Reader) topology.Reader { return reader })
+}
+
+func readDummies(storage fs.FS, names io.Reader) ([]dummy, error) {
+	var dummies []dummy
+	lines := bufio.NewScanner(names)
+	for lines.Scan() {
+		d, err := readDummy(storage, lines.Text())
+		if err != nil {
+			return nil, fmt.Errorf("reading the damaged replica %q: %w", lines.Text(), err)
+		}
+		dummies = append(dummies, d)
+	}
+	return dummies, lines.Err()
+}
+
+func readDummy(storage fs.FS, name string) (dummy, error) {
+	collection, number, _ := strings.Cut(name, "/")
+	id, err := strconv.ParseUint(number, 10, 32)
+	if err != nil {
+		return dummy{}, err
+	}
+	// The port needs no key, so only the script's files can say that a replica is damaged.
+	flag := path.Join("collections", collection, "shard_"+number)
+	if !hasContent(storage, flag+".initializing") && !hasContent(storage, flag+".suspended") {
+		return dummy{}, fmt.Errorf("the start script has not written %s.initializing", flag)
+	}
+	text, err := fs.ReadFile(storage, path.Join("collections", name, "replica_state.json"))
+	if err != nil {
+		return dummy{}, err
+	}
+	var stored struct {
+		Peer   clusterapi.PeerID                             `json:"this_peer_id"`
+		States map[clusterapi.PeerID]clusterapi.ReplicaState `json:"peers"`
+	}
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return dummy{}, err
+	}
+	d := dummy{name: plan.ShardName{Collection: collection, Shard: clusterapi.ShardID(id)}, peer: stored.Peer}
+	for _, peer := range slices.Sorted(maps.Keys(stored.States)) {
+		d.replicas = append(d.replicas, topology.Replica{Peer: peer, State: stored.States[peer], Points: -1, Bytes: -1})
+	}
+	return d, nil
+}
+
+func hasContent(files fs.FS, name string) bool {
+	info, err := fs.Stat(files, name)
+	return err == nil && info.Size() > 0
+}
+
+// deactivate gets this peer's replica marked Dead. Qdrant has no call for that, but the target of an aborted transfer
+// becomes Dead, and the consensus begins a transfer only from an Active replica. Unlike a write, that touches no other
+// shard, and works with any write consistency factor.
+func (w *watcher) deactivate(ctx context.Context, p topology.ClusterState, name plan.ShardName, own, twin clusterapi.PeerID) {
+	w.abortTransfersFrom(ctx, p, name, own)
+	member, _ := p.Member(twin)
+	client := w.options.Client(member.Pod)
+	err := client.ReplicateShard(ctx, name.Collection, name.Shard, twin, own, "wal_delta")
+	if err == nil {
+		err = client.AbortTransfer(ctx, name.Collection, name.Shard, twin, own)
+	}
+	if err != nil {
+		w.options.Log.Warn("getting a damaged replica marked Dead", "shard", name.String(), "error", err.Error())
+		return
+	}
+	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", "shard", name.String())
+}
+
+// abortTransfersFrom ends the transfers from a Dummy, of which its own server knows nothing.
+func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterState, name plan.ShardName, own clusterapi.PeerID) {
+	quorum, _ := p.Quorum()
+	other := slices.IndexFunc(p.Members, func(m topology.Member) bool { return m.ID != own && p.Live(m.ID) })
+	if !quorum || other < 0 {
+		return
+	}
+	client := w.options.Client(p.Members[other].Pod)
+	shard, _ := p.Shard(name.Collection, name.Shard)
+	for _, t := range shard.Transfers {
+		if t.From != own {
+			continue
+		}
+		if err := client.AbortTransfer(ctx, name.Collection, name.Shard, t.From, t.To); err != nil {
+			w.options.Log.Warn("aborting a transfer from a damaged replica", "shard", name.String(), "error", err.Error())
+		}
+	}
+}
+
+func (w *watcher) deactivateBlockingDummies(ctx context.Context, p topology.ClusterState, own clusterapi.PeerID) {
+	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
+	defer cancel()
+	for name, twin := range blockingDummies(p, own) {
+		w.deactivate(ctx, p, name, own, twin)
+	}
+}
