@@ -130,7 +130,7 @@ func TestUninstallLeavesTheClaims(t *testing.T) {
 		{setup: development, claims: []string{"qdrant-storage", "qdrant-snapshots"}},
 		{
 			setup: production, claims: []string{"qdrant-storage", "qdrant-snapshots"},
-			stays: []string{"ValidatingAdmissionPolicy/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.keeper"},
+			stays: []string{"ValidatingAdmissionPolicy/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicy/NS.ends-qdrant.revision", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.revision"},
 		},
 		{
 			setup: setup{name: "all_that_there_is", file: "values-prod.yaml", replicas: 3, over: `
@@ -144,7 +144,7 @@ extraObjects: [{apiVersion: v1, kind: ConfigMap, metadata: {name: extra}}]
 `},
 			stays: []string{
 				"Secret/ends-qdrant-keys", "StorageClass/a-kept-class",
-				"ValidatingAdmissionPolicy/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.keeper",
+				"ValidatingAdmissionPolicy/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicy/NS.ends-qdrant.revision", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.keeper", "ValidatingAdmissionPolicyBinding/NS.ends-qdrant.revision",
 			},
 		},
 	} {

@@ -106,7 +106,7 @@ func TestExpressionsOfPoliciesHaveTheRightTypes(t *testing.T) {
 		assert.Empty(t, checked.Status.TypeChecking.ExpressionWarnings, id(object))
 		looked = append(looked, id(object))
 	}
-	assert.Len(t, looked, 2, "the guard and its keeper")
+	assert.Len(t, looked, 3, "the guard, its keeper, and the policy for revisions")
 }
 
 // templatesOfObjects are the templates that render objects.

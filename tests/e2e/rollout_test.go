@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"testing"
@@ -61,20 +62,23 @@ func TestShepherdRollouts(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	// Pod 0 can't come back, and an upgrade wants to replace pod 2: Kubernetes lets it go, the stop gate does not.
+	t.Run("a_server_restarts_during_a_stuck_upgrade", func(t *testing.T) {
+		if !c.NodesAreContainers() {
+			t.Skip("SKIP: a server can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
+		}
+		s := l.beginScene(t)
+		s.tolerated = math.MaxInt // two peers of three are away for a moment
+		d.restartDuringAStuckUpgrade(t)
+		s.requireNothingLost(t, 3)
+	})
+
+	// Pod 0 can't come back, and pod 2 is deleted: Kubernetes lets it go, the stop gate does not.
 	t.Run("held_back_while_another_pod_is_away", func(t *testing.T) {
 		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2))
 		away, next := d.Pods(t)[0], d.Pods(t)[2]
 		step(t, away.Name+" can't come back", func() { d.keepAway(t, away) })
-		step(t, "an upgrade deletes "+next.Name+", and it is held", func() {
-			d.Upgrade(t, release.Chart, d.values(t, "performance: {maxSearchThreads: 3}"))
-			require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, next.Name+" is being deleted", func(ctx context.Context) error {
-				pod, err := c.CoreV1().Pods(d.namespace).Get(ctx, next.Name, metav1.GetOptions{})
-				if err == nil && pod.DeletionTimestamp == nil {
-					err = errors.New("not yet")
-				}
-				return err
-			}))
+		step(t, next.Name+" is deleted, and it is held", func() {
+			d.deletePod(t, next.Name)
 			d.requireGoesOn(t, next, serves)
 			d.awaitLog(t, next.Name, "shepherd-watch", timeouts.Request, "holding the stop")
 			waiting, err := d.metric(t.Context(), next.Name, "shepherd_stop_wait_seconds")
@@ -89,8 +93,10 @@ func TestShepherdRollouts(t *testing.T) {
 				d.requireGoesOn(t, next, runs) // nobody answers the readiness probe
 			})
 		}
-		step(t, away.Name+" may come back, and the rollout ends", func() {
+		step(t, away.Name+" may come back, and the stop ends", func() {
 			require.NoError(t, c.Cordon(t.Context(), away.Spec.NodeName, false))
+			_, err := c.WaitPodReplaced(t.Context(), d.namespace, next.Name, next.UID, timeouts.Rollout)
+			require.NoError(t, err)
 			d.WaitReady(t, 3)
 		})
 		s.requireNothingLost(t, 3)
@@ -186,6 +192,34 @@ func TestShepherdRollouts(t *testing.T) {
 			s.tolerated = 10 * int(1+time.Since(begin)/time.Minute)
 		})
 		s.requireNothingLost(t, 3)
+	})
+}
+
+func (d *deployment) restartDuringAStuckUpgrade(t *testing.T) {
+	t.Helper()
+	first := d.Pods(t)[0]
+	step(t, "an upgrade to a missing image is stuck", func() {
+		d.Upgrade(t, release.Chart, d.values(t, "image: {repository: missing.invalid/qdrant, pullPolicy: Never}"))
+		d.awaitStatusText(t, "helm rollback")
+	})
+	step(t, "the server of "+first.Name+" is killed, and restarts on its revision", func() {
+		require.NoError(t, d.cluster.Kill(t.Context(), d.namespace, first.Name, "qdrant"))
+		require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, first.Name+" is ready again", func(ctx context.Context) error {
+			pod, err := d.cluster.CoreV1().Pods(d.namespace).Get(ctx, first.Name, metav1.GetOptions{})
+			if err != nil {
+				return err
+			}
+			require.Equal(t, first.UID, pod.UID)
+			require.Nil(t, pod.DeletionTimestamp)
+			if pod.Status.ContainerStatuses[0].RestartCount == 0 || !k8s.Ready(pod) {
+				return errors.New("not yet")
+			}
+			return nil
+		}))
+	})
+	step(t, "a rollback ends it", func() {
+		d.Rollback(t, 0)
+		d.WaitReady(t, 3)
 	})
 }
 

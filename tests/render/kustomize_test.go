@@ -52,8 +52,8 @@ func TestKustomizeMovesTheReleaseToAnotherNamespace(t *testing.T) {
 	}
 	assert.ElementsMatch(t, []string{
 		"PrometheusRule/q-qdrant",
-		"ValidatingAdmissionPolicy/default.q-qdrant", "ValidatingAdmissionPolicy/default.q-qdrant.keeper",
-		"ValidatingAdmissionPolicyBinding/default.q-qdrant", "ValidatingAdmissionPolicyBinding/default.q-qdrant.keeper",
+		"ValidatingAdmissionPolicy/default.q-qdrant", "ValidatingAdmissionPolicy/default.q-qdrant.keeper", "ValidatingAdmissionPolicy/default.q-qdrant.revision",
+		"ValidatingAdmissionPolicyBinding/default.q-qdrant", "ValidatingAdmissionPolicyBinding/default.q-qdrant.keeper", "ValidatingAdmissionPolicyBinding/default.q-qdrant.revision",
 	}, left, "what still names the namespace of the release")
 	page, err := os.ReadFile(filepath.Join(chart.Root(), "docs", "operations", "gitops.md"))
 	require.NoError(t, err)

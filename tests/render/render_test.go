@@ -106,8 +106,8 @@ func TestEverythingAtOnceStillHolds(t *testing.T) {
 		"ServiceAccount/q-qdrant-growth", "ServiceAccount/q-qdrant-prune", "ServiceAccount/q-qdrant-restore", "ServiceAccount/q-qdrant-verify",
 		"ServiceAccount/q-qdrant-volumes", "ServiceAccount/q-shepherd", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd", "StatefulSet/q-qdrant",
 		"StorageClass/qdrant-fast", "StorageClass/qdrant-fast-scratch", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.claims",
-		"ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant",
-		"ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.claims", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper",
+		"ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper", "ValidatingAdmissionPolicy/qdrant-test.q-qdrant.revision", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant",
+		"ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.claims", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper", "ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.revision",
 	}, o.IDs())
 }
 

@@ -258,6 +258,10 @@ the full name makes it unique.
 {{ include "qdrant.guard.name" . }}.keeper
 {{- end }}
 
+{{- define "qdrant.guard.revision.name" -}}
+{{ include "qdrant.guard.name" . }}.revision
+{{- end }}
+
 {{- define "qdrant.guard.claims.name" -}}
 {{ include "qdrant.guard.name" . }}.claims
 {{- end }}

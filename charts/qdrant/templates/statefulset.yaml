@@ -3,7 +3,8 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.fullname" .)) | nindent 2 }}
+  {{- $guarded := .Values.guard.enabled | ternary (dict "qdrant-shepherd.io/keep-revision" "true") dict }}
+  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.fullname" .) "annotations" $guarded) | nindent 2 }}
 spec:
   {{- with include "qdrant.replicas" . }}
   replicas: {{ . }}

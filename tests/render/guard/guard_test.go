@@ -87,8 +87,18 @@ func (r request) attributes() admission.Attributes {
 func admit(t *testing.T, state *corev1.ConfigMap, onFailure admissionv1.FailurePolicyType, r request) error {
 	t.Helper()
 	o := chart.Render(t, values)
-	name := chart.Namespace + "." + chart.Fullname
-	policy, binding := o.ValidatingAdmissionPolicy(t, name), o.ValidatingAdmissionPolicyBinding(t, name)
+	var params []runtime.Object
+	if state != nil {
+		state.Namespace, state.Name = chart.Namespace, o.ConfigMap(t, "q-shepherd").Name
+		params = append(params, state)
+	}
+	return validate(t, o, chart.Namespace+"."+chart.Fullname, onFailure, r.attributes(), params...)
+}
+
+// validate asks the plugin, with one of the rendered policies.
+func validate(t *testing.T, o chart.Objects, name string, onFailure admissionv1.FailurePolicyType, asked admission.Attributes, params ...runtime.Object) error {
+	t.Helper()
+	policy, binding := o.ValidatingAdmissionPolicy(t, name).DeepCopy(), o.ValidatingAdmissionPolicyBinding(t, name)
 	policy.Spec.FailurePolicy = &onFailure
 	// What the API server adds.
 	match := policy.Spec.MatchConstraints
@@ -100,15 +110,13 @@ func admit(t *testing.T, state *corev1.ConfigMap, onFailure admissionv1.FailureP
 	for _, namespace := range []string{chart.Namespace, "elsewhere"} {
 		objects = append(objects, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: map[string]string{"kubernetes.io/metadata.name": namespace}}})
 	}
-	if state != nil {
-		state.Namespace, state.Name = chart.Namespace, o.ConfigMap(t, "q-shepherd").Name
-		objects = append(objects, state)
-	}
+	objects = append(objects, params...)
 
 	client := fake.NewClientset(objects...)
 	factory := informers.NewSharedInformerFactory(client, 0)
 	mapper := meta.NewDefaultRESTMapper(nil)
 	mapper.Add(corev1.SchemeGroupVersion.WithKind("ConfigMap"), meta.RESTScopeNamespace)
+	mapper.Add(appsv1.SchemeGroupVersion.WithKind("StatefulSet"), meta.RESTScopeNamespace)
 	plugin, err := validating.NewPlugin(nil)
 	require.NoError(t, err)
 	plugin.SetExternalKubeClientSet(client)
@@ -120,7 +128,7 @@ func admit(t *testing.T, state *corev1.ConfigMap, onFailure admissionv1.FailureP
 	require.NoError(t, plugin.ValidateInitialization())
 	factory.Start(t.Context().Done())
 	factory.WaitForCacheSync(t.Context().Done())
-	return plugin.Validate(t.Context(), r.attributes(), admission.NewObjectInterfacesFromScheme(scheme.Scheme))
+	return plugin.Validate(t.Context(), asked, admission.NewObjectInterfacesFromScheme(scheme.Scheme))
 }
 
 func TestGuard(t *testing.T) {
