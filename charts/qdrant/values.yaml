@@ -182,7 +182,8 @@ strictMode:
   # @type: integer|null
   # @min: 1
   maxQueryLimit: null
-  # -- Maximum `timeout` of a request, in seconds.
+  # -- Maximum `timeout` of a request, in seconds. In cluster mode it is raised to `cluster.grpcTimeoutMs`, because
+  # peers would refuse each other's writes.
   # @type: integer|null
   # @min: 1
   maxTimeout: null
@@ -211,7 +212,8 @@ strictMode:
   # @type: integer|null
   # @min: 1
   readRateLimit: null
-  # -- Maximum number of writes per minute and replica.
+  # -- Maximum number of writes per minute and replica. Let clients write with `wait=true` under this limit: otherwise a
+  # replica that refuses a write stays Active without it.
   # @type: integer|null
   # @min: 1
   writeRateLimit: null
@@ -436,8 +438,8 @@ recovery:
   setAsideDays: 7
 
 # -- A ValidatingAdmissionPolicy that refuses to scale the StatefulSet down below the highest replication factor, or
-# while replicas are missing, not Active or being transferred. With `recovery.deleteClaims`, a second policy checks each
-# claim that shepherd deletes. Needs shepherd.
+# while replicas are missing, not Active or being transferred. A second policy keeps unready pods on their revision
+# during a stuck upgrade. With `recovery.deleteClaims`, a third checks each claim that shepherd deletes. Needs shepherd.
 guard:
   # -- Create the policy. It is cluster-scoped, so you need permission to create admission policies to install the
   # release.
@@ -1681,7 +1683,8 @@ preStopSeconds: 10
 # @min: 0
 minReadySeconds: 0
 
-# -- How an upgrade replaces pods. It always replaces one pod at a time, from the highest ordinal down.
+# -- How an upgrade replaces pods. Ready pods go one at a time, from the highest ordinal down. From Kubernetes 1.37 on,
+# unready pods go at once, unless the guard keeps them.
 updateStrategy:
   # -- RollingUpdate replaces the pods. OnDelete waits until you delete them.
   # @enum: RollingUpdate, OnDelete

@@ -100,7 +100,7 @@ var settings = []setting{
 		map[string]any{"scalar": map[string]any{"type": "int8", "quantile": number("0.99"), "always_ram": false}}},
 	{"storage.collection.strict_mode.enabled", `strictMode: {enabled: false}`, false},
 	{"storage.collection.strict_mode.max_query_limit", `strictMode: {enabled: true, maxQueryLimit: 1000}`, number("1000")},
-	{"storage.collection.strict_mode.max_timeout", `strictMode: {enabled: true, maxTimeout: 10}`, number("10")},
+	{"storage.collection.strict_mode.max_timeout", `strictMode: {enabled: true, maxTimeout: 70}`, number("70")},
 	{"storage.collection.strict_mode.unindexed_filtering_retrieve", `strictMode: {enabled: true, unindexedFilteringRetrieve: false}`, false},
 	{"storage.collection.strict_mode.unindexed_filtering_update", `strictMode: {enabled: true, unindexedFilteringUpdate: false}`, false},
 	{"storage.collection.strict_mode.search_max_hnsw_ef", `strictMode: {enabled: true, searchMaxHnswEf: 512}`, number("512")},

@@ -24,7 +24,7 @@ import (
 const tuned = `
 replicas: 3
 collection: {replicationFactor: 2, writeConsistencyFactor: 2, shardNumber: 3, vectorsMemory: cold, payloadMemory: cached, quantization: {scalar: {type: int8, always_ram: true}}}
-strictMode: {enabled: true, maxQueryLimit: 1001, maxTimeout: 11, unindexedFilteringRetrieve: false, unindexedFilteringUpdate: false, searchMaxHnswEf: 513, searchAllowExact: false, searchMaxOversampling: 2.5, upsertMaxBatchsize: 101, readRateLimit: 601, writeRateLimit: 61, maxCollectionVectorSizeBytes: 1000000001, maxCollectionPayloadSizeBytes: 1000000002, maxPointsCount: 1000000003, filterMaxConditions: 21, conditionMaxSize: 31, maxPayloadIndexCount: 41}
+strictMode: {enabled: true, maxQueryLimit: 1001, maxTimeout: 111, unindexedFilteringRetrieve: false, unindexedFilteringUpdate: false, searchMaxHnswEf: 513, searchAllowExact: false, searchMaxOversampling: 2.5, upsertMaxBatchsize: 101, readRateLimit: 601, writeRateLimit: 61, maxCollectionVectorSizeBytes: 1000000001, maxCollectionPayloadSizeBytes: 1000000002, maxPointsCount: 1000000003, filterMaxConditions: 21, conditionMaxSize: 31, maxPayloadIndexCount: 41}
 quotas: {enabled: true, maxResidentMemoryPercent: 99, maxDiskUsagePercent: 100, releaseMarginPercent: 1}
 hnsw: {m: 24, efConstruct: 123, fullScanThresholdKb: 12345, maxIndexingThreads: 3, memory: pinned}
 optimizers: {indexingThresholdKb: 23456, maxOptimizationThreads: 2, defaultSegmentNumber: 3, maxSegmentSizeKb: 345678, deletedThreshold: 0.25, vacuumMinVectorNumber: 1234, flushIntervalSec: 7, preventUnoptimized: true}

@@ -80,7 +80,7 @@ another method replaces the `scalar` that the profiles set: from this value, fro
 {{- end }}
 
 {{/*
-production.yaml: the settings from the typed values, with `config` merged over them. A row is the path of a Qdrant
+The settings from the typed values, with `config` merged over them. A row is the path of a Qdrant
 setting and a value. A null value is left out, so that the server uses its default. Where the server accepts two
 spellings of a name, use the one that ends in _kb: the other one and the server's built-in default are a duplicate
 field, and the process exits.
@@ -88,7 +88,7 @@ field, and the process exits.
 For cold and cached, the older on_disk says the same and Qdrant 1.18 knows it. A default in the newer `memory` would also
 win over the on_disk of a client's request, which nearly all clients still send.
 */}}
-{{- define "qdrant.config" -}}
+{{- define "qdrant.config.declared" -}}
 {{- $v := .Values -}}
 {{- $tls := eq $v.tls.mode "strict" -}}
 {{- $ipv6 := include "qdrant.listensOnIPv6" . | empty | not -}}
@@ -201,6 +201,32 @@ win over the on_disk of a client's request, which nearly all clients still send.
 {{- end -}}
 {{- end -}}
 {{- toYaml (mergeOverwrite $config (deepCopy $v.config)) -}}
+{{- end }}
+
+{{/* The timeout with which a peer forwards a write, in seconds. */}}
+{{- define "qdrant.peerTimeout" -}}
+{{- $config := include "qdrant.config.declared" . | fromYaml -}}
+{{- div (($config.cluster).grpc_timeout_ms | default 60000 | int) 1000 -}}
+{{- end }}
+
+{{/* That timeout, if strict mode allows less. The peers would then refuse each other's writes, and stay Active. */}}
+{{- define "qdrant.raisedMaxTimeout" -}}
+{{- $config := include "qdrant.config.declared" . | fromYaml -}}
+{{- with and .Values.cluster.enabled ((($config.storage).collection).strict_mode).max_timeout -}}
+{{- $floor := include "qdrant.peerTimeout" $ -}}
+{{- if lt (int .) (int $floor) }}{{ $floor }}{{ end -}}
+{{- end -}}
+{{- end }}
+
+{{/* production.yaml */}}
+{{- define "qdrant.config" -}}
+{{- $text := include "qdrant.config.declared" . -}}
+{{- with and (contains "max_timeout" $text) (include "qdrant.raisedMaxTimeout" .) -}}
+{{- $config := fromYaml $text -}}
+{{- $_ := set $config.storage.collection.strict_mode "max_timeout" (int .) -}}
+{{- $text = toYaml $config -}}
+{{- end -}}
+{{- $text -}}
 {{- end }}
 
 {{/*

@@ -11,6 +11,9 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 {{ . }} has a template, which this chart does not expand. Write out its result.
 {{- end }}
 {{- end }}
+{{- with include "qdrant.raisedMaxTimeout" . }}
+strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
+{{- end }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
 the network policy keeps the servers from the bucket of snapshots_storage. Allow it in networkPolicy.extraEgress.

@@ -45,6 +45,9 @@ spec:
             - {name: SHEPHERD_ROLE, value: {{ . }}}
             - {name: SHEPHERD_WRITING_PROXIES, value: "app={{ include "qdrant.name" $ }}-proxy,app.kubernetes.io/instance={{ $.Release.Name }},qdrant-shepherd.io/role!=standby"}
             {{- end }}
+            {{- with without (list (include "qdrant.peerTimeout" .)) "60" | first }}
+            - {name: SHEPHERD_PEER_TIMEOUT, value: {{ . }}s}
+            {{- end }}
             {{- with .Values.collection.minReplicationFactor }}
             - {name: SHEPHERD_MIN_REPLICATION_FACTOR, value: {{ int . | quote }}}
             {{- end }}

@@ -29,6 +29,8 @@ type Applier struct {
 	Paired bool
 	// Recreate has the aliases that are created even though they have existed.
 	Recreate []string
+	// PeerTimeout is the timeout with which the servers forward writes.
+	PeerTimeout time.Duration
 	// DryRun only reports the changes.
 	DryRun bool
 	// Report receives each change.
@@ -77,6 +79,8 @@ func (a *Applier) Reconcile(ctx context.Context) (problems []error, err error) {
 			problems = append(problems, fmt.Errorf("collections.%s: %w", name, err))
 		}
 		problems = append(problems, a.factorWarnings(ctx, peers, name)...)
+		_, corrections := a.wanted(name, peers)
+		problems = append(problems, corrections...)
 	}
 	more, err := a.aliases(ctx, peers.First(), existing)
 	if err != nil {
@@ -86,7 +90,7 @@ func (a *Applier) Reconcile(ctx context.Context) (problems []error, err error) {
 }
 
 func (a *Applier) create(ctx context.Context, peers clusterclient.Peers, name string, hasExisted bool) error {
-	want := a.File.Collections.Valid[name]
+	want, _ := a.wanted(name, peers)
 	if err := mayCreate(want, hasExisted); err != nil {
 		return err
 	}
@@ -147,7 +151,7 @@ func readBack(ctx context.Context, peer *clusterapi.Client, name string, want de
 
 // update makes the changes of one collection, and reads them back. A new collection has nothing to rebuild or to optimize.
 func (a *Applier) update(ctx context.Context, peers clusterclient.Peers, name string, isNew bool) error {
-	want := a.File.Collections.Valid[name]
+	want, _ := a.wanted(name, peers)
 	want.AllowRebuild = want.AllowRebuild || isNew
 	changes, err := pending(ctx, peers.First(), name, want)
 	if err != nil {

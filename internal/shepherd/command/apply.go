@@ -92,19 +92,21 @@ func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Pe
 type applyOptions struct {
 	fileFlags
 	changeFlags
-	timeout  time.Duration
-	recreate []string
+	timeout     time.Duration
+	recreate    []string
+	peerTimeout time.Duration
 }
 
 func (o *applyOptions) addFlags(f *flags) {
 	f.include(&o.fileFlags, &o.changeFlags)
 	f.duration(&o.timeout, "timeout", 10*time.Minute, "how long a change waits until no replica is optimizing")
 	f.StringSliceVar(&o.recreate, "recreate-alias", nil, "declared alias to create although it has existed and is gone")
+	f.peerTimeout(&o.peerTimeout)
 }
 
 func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err error) {
 	changes := 0
-	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, Report: func(text string) {
+	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, PeerTimeout: o.peerTimeout, Report: func(text string) {
 		changes++
 		_ = s.printf("%s\n", text)
 	}}

@@ -42,6 +42,7 @@ func (o *observeFlags) addFlags(f *flags) {
 	f.BoolVar(&o.autoscaled, "autoscaled", false, "a HorizontalPodAutoscaler sets the number of pods: the command scale refuses to change it, and tend drains the pods that the autoscaler wants to remove")
 	f.StringVar(&o.quotas, "quotas", "", `quotas of the cluster as PUT /quotas takes them, such as {"enabled":true,"max_disk_usage_percent":90}; without them, tend does not change the quotas`)
 	f.BoolVar(&o.readNodes, "read-nodes", false, "read the zones of pods from their nodes")
+	f.peerTimeout(&o.settings.PeerTimeout)
 }
 
 // parseSettings completes o.settings. Without --quotas, its quotas stay nil, and tend leaves those of the cluster alone.
@@ -108,4 +109,8 @@ func (o *observeFlags) observe(ctx context.Context, s *session) (seen observatio
 
 func (o observation) decision() decide.Decision {
 	return decide.Next(o.snapshot, o.state, decide.History{}, o.settings)
+}
+
+func (f *flags) peerTimeout(to *time.Duration) {
+	f.duration(to, "peer-timeout", time.Minute, "the servers' cluster.grpc_timeout_ms, which is the least safe max_timeout of strict mode")
 }

@@ -92,7 +92,7 @@ func (a applications) every(interval time.Duration, name, reason string, unused 
 
 func (a applications) collections() periodic.Service {
 	return a.every(a.applyEvery, "collections", "Collections", a.declared.Collections.Empty() && a.declared.Aliases.Empty(), &collections.Applier{
-		File: a.declared, Peers: a.whole, Store: a.client, Paired: a.role != "",
+		File: a.declared, Peers: a.whole, Store: a.client, Paired: a.role != "", PeerTimeout: a.settings.PeerTimeout,
 		Report: func(text string) { a.service.Log.Info(text) },
 	})
 }

@@ -34,6 +34,8 @@ type Settings struct {
 	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
 	Quotas *clusterapi.Quotas
+	// PeerTimeout is the timeout with which the servers forward writes.
+	PeerTimeout time.Duration
 }
 
 // Decision is the evaluation of a situation: the goal, the plan to reach it, tasks in Kubernetes, and notes for

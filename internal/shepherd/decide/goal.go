@@ -33,6 +33,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	notes = append(notes, damagedShards(p, w.Recreate)...)
 	notes = append(notes, stoppedConsensus(p)...)
 	notes = append(notes, failingRevision(f, p.At)...)
+	notes = append(notes, unsafeTimeouts(p, s.PeerTimeout)...)
 	notes = append(notes, blockedGrowth(f)...)
 	notes = append(notes, waitingPods(f, p.At)...)
 	notes = append(notes, majorityLost(f, p)...)
