@@ -8,10 +8,15 @@ preserve() {
     refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
   fi
 }
+overwrite() {
+  printf '%s' "$2" > "$1.new"
+  sync -f "$1.new"
+  mv "$1.new" "$1"
+}
 # unload keeps the server from loading a replica. The server's own flags are empty, and ours have the reason.
 unload() {
   preserve "$1"
-  echo "$2" > "${1%/*}/shard_${1##*/}.initializing"
+  overwrite "${1%/*}/shard_${1##*/}.initializing" "$2"
 }
 # read_states reads what this peer knows of a replica's shard. It sets self to its own id, state to that of its own
 # replica, and twins to the other replicas, as "ID":"STATE".

@@ -2,11 +2,6 @@
 # acknowledge a request for an index, which gets an absent twin marked Dead, and as the source of a transfer it would stop
 # this peer's consensus for good. So it becomes Dead, which the server recovers from a twin. Where that is not safe, it
 # is suspended: it gets the state ManualRecovery, on this peer only.
-overwrite() {
-  printf '%s' "$2" > "$1.new"
-  sync -f "$1.new"
-  mv "$1.new" "$1"
-}
 set_state() { overwrite "$1/replica_state.json" "${states/\"$self\":\"$state\"/\"$self\":\"$2\"}"; }
 # forget_transfers removes the transfers from a replica, because a Dummy cannot apply their end.
 forget_transfers() {
@@ -113,10 +108,14 @@ isolate_dummies() {
 {{- if .shepherd }}
 # A snapshot of the consensus overwrites the states.
 has_active_dummy() {
-  local replica
+  local replica flag
   for replica in "${dummies[@]}"; do
+    flag=${replica%/*}/shard_${replica##*/}.initializing
+    [ -s "$flag" ] || continue
     read_states "$replica"
-    if [[ $state = Active && -s ${replica%/*}/shard_${replica##*/}.initializing ]]; then return 0; fi
+    if [ "$state" = Active ]; then return 0; fi
+    # The server leaves the flag of a Dummy that it drops, and the shard may come back.
+    if [[ $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
   done
   return 1
 }

@@ -150,6 +150,9 @@ StatefulSet is refused.
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
     - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
     - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
+    {{- with include "qdrant.serverVersion" . }}
+    - {name: SHEPHERD_SERVER_VERSION, value: {{ . | quote }}}
+    {{- end }}
     - {name: SHEPHERD_API_WAIT, value: {{ include "qdrant.duration" .Values.rollout.apiWait }}}
     - {name: SHEPHERD_MAX_WAIT, value: {{ include "qdrant.duration" .Values.rollout.maxWait }}}
     {{- if .Values.rollout.temporaryReplicas.enabled }}

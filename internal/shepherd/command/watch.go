@@ -21,6 +21,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.include(&o.clusterFlags)
 	f.ownPod(&o.config.Pod)
 	f.StringVar(&o.config.PodUID, "pod-uid", "", "UID of the pod: without it, a replacement pod with the same name is treated as this pod")
+	f.StringVar(&o.config.ServerVersion, "server-version", "", "version of the server; beside a newer one, a replica that it cannot load is kept")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "directory of the data volume")
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with start and the server")
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")

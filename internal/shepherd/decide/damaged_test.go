@@ -48,14 +48,17 @@ func TestTheNotesNameADeadReplicaAndAStoppedConsensus(t *testing.T) {
 	assert.Regexp(t, `\(q-0\) has stopped.*damaged-files.md`, notes[1].Text)
 }
 
-func TestASuspendedReplicaIsResyncedOnlyOnceItIsDead(t *testing.T) {
+func TestASuspendedReplicaIsResyncedOnlyOnceItOrItsTwinIsDead(t *testing.T) {
 	t.Parallel()
-	view := func(r clusterapi.Replica) map[string]clusterapi.CollectionState {
-		return map[string]clusterapi.CollectionState{"words": {Name: "words", Replicas: []clusterapi.Replica{r}}}
+	view := func(own, twin clusterapi.ReplicaState) map[string]clusterapi.CollectionState {
+		replicas := []clusterapi.Replica{{Peer: 1, State: own, Dummy: own == clusterapi.ManualRecovery}, {Peer: 3, State: twin}}
+		return map[string]clusterapi.CollectionState{"words": {Name: "words", Replicas: replicas}}
 	}
-	suspended := view(clusterapi.Replica{Peer: 1, State: clusterapi.ManualRecovery, Dummy: true})
-	for state, want := range map[clusterapi.ReplicaState][]string{clusterapi.Active: nil, clusterapi.Dead: {"shard words/0"}} {
-		leaders := view(clusterapi.Replica{Peer: 1, State: state})
-		assert.Equal(t, want, CompareStates(topology.Member{ID: 2}, topology.Member{ID: 1}, leaders, suspended).Lacks, state)
+	lacks := func(own, twin clusterapi.ReplicaState) []string {
+		suspended := view(clusterapi.ManualRecovery, clusterapi.Active)
+		return CompareStates(topology.Member{ID: 2}, topology.Member{ID: 1}, view(own, twin), suspended).Lacks
 	}
+	assert.Empty(t, lacks(clusterapi.Active, clusterapi.Active))
+	assert.Equal(t, []string{"shard words/0"}, lacks(clusterapi.Dead, clusterapi.Active))
+	assert.Equal(t, []string{"shard words/0"}, lacks(clusterapi.Active, clusterapi.Dead))
 }

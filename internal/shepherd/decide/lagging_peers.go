@@ -90,7 +90,7 @@ func (d *difference) compareCollection(self clusterapi.PeerID, theirs, own clust
 	for _, t := range append(onlyIn(theirs.Transfers, own.Transfers), onlyIn(own.Transfers, theirs.Transfers)...) {
 		lacks[t.Shard] = true
 	}
-	for _, shard := range append(suspendedShards(own, theirs), suspendedShards(theirs, own)...) {
+	for _, shard := range exemptShards(theirs, own) {
 		delete(lacks, shard)
 	}
 	for _, shard := range slices.Sorted(maps.Keys(lacks)) {
@@ -99,6 +99,19 @@ func (d *difference) compareCollection(self clusterapi.PeerID, theirs, own clust
 	for _, shard := range slices.Sorted(maps.Keys(more)) {
 		d.Extra = append(d.Extra, "shard "+plan.ShardName{Collection: own.Name, Shard: shard}.String())
 	}
+}
+
+// exemptShards returns the shards for which a peer must not take over the leader's state, because that would end or spread
+// a suspension. A peer that reads from an outdated twin takes it all the same, and its start script suspends the replica again.
+func exemptShards(theirs, own clusterapi.CollectionState) []clusterapi.ShardID {
+	shards := suspendedShards(own, theirs)
+	ours := replicasOf(own)
+	for key, state := range replicasOf(theirs) {
+		if ours[key] == clusterapi.Active && state != clusterapi.Active {
+			shards = slices.DeleteFunc(shards, func(shard clusterapi.ShardID) bool { return shard == key.shard })
+		}
+	}
+	return append(shards, suspendedShards(theirs, own)...)
 }
 
 // suspendedShards returns the shards on which two views differ on purpose: one has suspended its replica, and the other

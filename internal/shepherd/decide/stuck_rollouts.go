@@ -14,9 +14,10 @@ import (
 func keptPods(f Snapshot, now time.Time) []Task {
 	set := f.StatefulSet
 	tried := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Revision == set.Revision })
+	fails := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Revision == set.Revision && !pod.Ready })
 	proceeds := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Deleting })
 	manual := set.OnDelete || set.Paused
-	if !tried || proceeds || manual {
+	if !tried || fails || proceeds || manual {
 		return nil
 	}
 	for _, pod := range f.Pods {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -26,6 +27,8 @@ const (
 	// deactivateTimeout is below the 30 seconds for which the start script waits for an answer.
 	deactivateTimeout = 15 * time.Second
 	mostDummiesBytes  = 4 << 20
+	// outdatedFile, among the preserved files of a replica, records dummy.outdated.
+	outdatedFile = "outdated"
 )
 
 // answerDummies answers the start script. Its request has a line COLLECTION/SHARD for each replica. The answer has a line
@@ -38,14 +41,11 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 	}
 	ctx := request.Context()
 	others := w.lookAtOthers(ctx)
-	free, size, err := w.options.Space(w.options.Storage)
-	room := plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
-
 	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
 	defer cancel()
 	var verdicts strings.Builder
 	wait := ""
-	for i, decision := range decideDummies(others, dummies, room) {
+	for i, decision := range decideDummies(others, dummies, w.recoveryLimits()) {
 		d := dummies[i]
 		if decision.deactivateBy != 0 {
 			w.deactivate(ctx, others, d.name, d.peer, decision.deactivateBy)
@@ -56,6 +56,12 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 		wait = cmp.Or(wait, decision.wait)
 	}
 	answer(response, http.StatusOK, verdicts.String()+"wait="+wait)
+}
+
+func (w *watcher) recoveryLimits() recoveryLimits {
+	free, size, err := w.options.Space(w.options.Storage)
+	room := plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
+	return recoveryLimits{room: room, version: serverversion.Parse(w.options.ServerVersion)}
 }
 
 // lookAtOthers finds the peers without the own server, which would list them.
@@ -102,6 +108,8 @@ func readDummy(storage fs.FS, name string) (dummy, error) {
 		return dummy{}, err
 	}
 	d := dummy{name: plan.ShardName{Collection: collection, Shard: clusterapi.ShardID(id)}, peer: stored.Peer}
+	_, err = fs.Stat(storage, path.Join(preservedDir, name, outdatedFile))
+	d.outdated = err == nil
 	for _, peer := range slices.Sorted(maps.Keys(stored.States)) {
 		d.replicas = append(d.replicas, topology.Replica{Peer: peer, State: stored.States[peer], Points: -1, Bytes: -1})
 	}
@@ -150,10 +158,22 @@ func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterStat
 	}
 }
 
-func (w *watcher) deactivateBlockingDummies(ctx context.Context, p topology.ClusterState, own clusterapi.PeerID) {
-	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
-	defer cancel()
-	for name, twin := range blockingDummies(p, own) {
-		w.deactivate(ctx, p, name, own, twin)
+// reconcileDummy takes the name of a replica, as COLLECTION/SHARD, whose files are preserved.
+func (w *watcher) reconcileDummy(ctx context.Context, p topology.ClusterState, name string) {
+	d, err := readDummy(os.DirFS(w.options.Storage), name)
+	if err != nil { // it is being recovered, or gone
+		return
+	}
+	decision := decideRunningDummy(p, d, w.recoveryLimits())
+	if decision.outdated && !d.outdated {
+		file := path.Join(w.options.Storage, preservedDir, name, outdatedFile)
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			w.options.Log.Warn("recording that a damaged replica may miss writes", "shard", name, "error", err.Error())
+		}
+	}
+	if decision.deactivateBy != 0 {
+		ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
+		defer cancel()
+		w.deactivate(ctx, p, d.name, d.peer, decision.deactivateBy)
 	}
 }

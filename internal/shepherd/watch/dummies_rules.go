@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -29,6 +30,24 @@ type dummy struct {
 	name     plan.ShardName
 	peer     clusterapi.PeerID
 	replicas []topology.Replica
+	// outdated: an intact twin has served meanwhile. Writes skip a suspended replica without marking it Dead.
+	outdated bool
+}
+
+// recoveryLimits keep a Dummy from being recovered, which deletes its files.
+type recoveryLimits struct {
+	room plan.Room
+	// version is that of the own server, which may have been rolled back onto intact data of a newer one.
+	version serverversion.Minor
+}
+
+func (l recoveryLimits) allow(p topology.ClusterState, twin topology.Replica) bool {
+	versions := map[serverversion.Minor]bool{l.version: true}
+	for _, m := range p.Members {
+		versions[serverversion.Parse(m.Version)] = true
+	}
+	delete(versions, serverversion.Minor{})
+	return len(versions) <= 1 && l.room.Holds(twin.Bytes)
 }
 
 // dummyDecision has the verdict for a start right now.
@@ -41,18 +60,18 @@ type dummyDecision struct {
 }
 
 // decideDummies needs the state that the other peers report while this pod's server is down.
-func decideDummies(others topology.ClusterState, dummies []dummy, room plan.Room) []dummyDecision {
+func decideDummies(others topology.ClusterState, dummies []dummy, limits recoveryLimits) []dummyDecision {
 	var decisions []dummyDecision
 	for _, d := range dummies {
-		decision, bytes := decideDummy(others, d, room)
-		room.Free -= bytes
+		decision, bytes := decideDummy(others, d, limits)
+		limits.room.Free -= bytes
 		decisions = append(decisions, decision)
 	}
 	return decisions
 }
 
 // decideDummy also returns the space that the recovery will take beside the preserved files.
-func decideDummy(others topology.ClusterState, d dummy, room plan.Room) (dummyDecision, int64) {
+func decideDummy(others topology.ClusterState, d dummy, limits recoveryLimits) (dummyDecision, int64) {
 	quorum, whyNoQuorum := others.Quorum()
 	shard, known := others.Shard(d.name.Collection, d.name.Shard)
 	if !known && quorum { // it was deleted meanwhile
@@ -68,8 +87,7 @@ func decideDummy(others topology.ClusterState, d dummy, room plan.Room) (dummyDe
 	own, _ := shard.On(d.peer)
 	_, voters := others.Voters()
 	switch {
-	case !room.Holds(twin.Bytes), mixedVersions(others), voters <= 2:
-		// tend decides on these when the server runs: it may have been rolled back onto intact data of a newer version.
+	case !limits.allow(others, twin), voters <= 2: // tend decides on these when the server runs
 		return dummyDecision{verdict: startSuspended}, 0
 	case !quorum:
 		return waitWith("the other peers cannot mark %s Dead: %s", d.name, whyNoQuorum), twin.Bytes
@@ -96,7 +114,8 @@ func withoutIntactTwin(others topology.ClusterState, shard topology.Shard, d dum
 		}
 	}
 	own, _ := shard.On(d.peer)
-	if own.State == clusterapi.Active || own.State == clusterapi.ManualRecovery {
+	wasActive := own.State == clusterapi.Active || own.State == clusterapi.ManualRecovery
+	if wasActive && !d.outdated {
 		return dummyDecision{verdict: startAsLast}
 	}
 	return dummyDecision{verdict: startSuspended}
@@ -121,26 +140,25 @@ func sends(shard topology.Shard, peer clusterapi.PeerID) bool {
 	return slices.ContainsFunc(shard.Transfers, func(t clusterapi.Transfer) bool { return t.From == peer })
 }
 
-func mixedVersions(p topology.ClusterState) bool {
-	versions := map[string]bool{}
-	for _, m := range p.Members {
-		if m.Reported {
-			versions[m.Version] = true
-		}
-	}
-	return len(versions) > 1
+// runningDummy is the decision on a replica while the own server runs.
+type runningDummy struct {
+	outdated     bool
+	deactivateBy clusterapi.PeerID
 }
 
-// blockingDummies returns the running server's dummies that a Dead replica has asked for the shard, each with the intact
-// twin that it should have asked. Such a transfer never ends, and keeps tend from recreating the Dummy.
-func blockingDummies(p topology.ClusterState, own clusterapi.PeerID) map[plan.ShardName]clusterapi.PeerID {
-	twins := map[plan.ShardName]clusterapi.PeerID{}
-	for _, r := range p.Replicas(own) {
-		shard, _ := p.Shard(r.Collection, r.Shard)
-		twin, found := intactTwin(p, shard, own)
-		if r.State == topology.Dummy && sends(shard, own) && found {
-			twins[plan.ShardName{Collection: r.Collection, Shard: r.Shard}] = twin.Peer
-		}
+// decideRunningDummy deactivates a Dummy that keeps tend from recreating it: a transfer from it never ends, and its peer
+// rejects the changes of the shard that follow from such a transfer.
+func decideRunningDummy(p topology.ClusterState, d dummy, limits recoveryLimits) runningDummy {
+	shard, _ := p.Shard(d.name.Collection, d.name.Shard)
+	own, _ := shard.On(d.peer)
+	twin, found := intactTwin(p, shard, d.peer)
+	if own.State != topology.Dummy || !found {
+		return runningDummy{}
 	}
-	return twins
+	receives := slices.ContainsFunc(shard.Transfers, func(t clusterapi.Transfer) bool { return t.To == d.peer })
+	blocks := sends(shard, d.peer) || !shard.Agreed
+	if blocks && !receives && limits.allow(p, twin) {
+		return runningDummy{outdated: true, deactivateBy: twin.Peer}
+	}
+	return runningDummy{outdated: true}
 }

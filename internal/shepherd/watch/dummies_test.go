@@ -9,8 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+)
+
+var (
+	noRoom = recoveryLimits{room: plan.Room{Known: true}}
+	older  = recoveryLimits{version: serverversion.Parse("1.18.3")}
 )
 
 func damagedVolume(twin clusterapi.ReplicaState) fstest.MapFS {
@@ -27,7 +33,8 @@ func TestDecideDummies(t *testing.T) {
 	for name, test := range map[string]struct {
 		cluster      *fixture
 		storedTwin   clusterapi.ReplicaState
-		room         plan.Room
+		limits       recoveryLimits
+		outdated     bool
 		verdict      dummyVerdict
 		wait         string
 		deactivateBy clusterapi.PeerID
@@ -46,12 +53,17 @@ func TestDecideDummies(t *testing.T) {
 		"nobody could help":         {cluster: with().down(1, 2), storedTwin: dead, verdict: startAsLast},
 		"a cluster of two":          {cluster: newFixture(2).shard(0, active, active), verdict: startSuspended},
 		"the shard is deleted":      {cluster: with(), storedTwin: active, verdict: startSuspended},
-		"a rollback":                {cluster: with(dead, active).version(1, "1.19.0", 0), verdict: startSuspended},
-		"no room":                   {cluster: with(dead, active), room: plan.Room{Known: true}, verdict: startSuspended},
+		"a rollback":                {cluster: with(dead, active).version(1, "1.19.0", 0).version(2, "1.19.0", 0), limits: older, verdict: startSuspended},
+		"a damaged twin has served": {cluster: with(active, active).dummy(1, 0), outdated: true, verdict: startSuspended},
+		"no room":                   {cluster: with(dead, active), limits: noRoom, verdict: startSuspended},
 	} {
-		dummies, err := readDummies(damagedVolume(test.storedTwin), strings.NewReader("c/0\n"))
+		volume := damagedVolume(test.storedTwin)
+		if test.outdated {
+			volume[".shepherd/damaged/c/0/outdated"] = &fstest.MapFile{}
+		}
+		dummies, err := readDummies(volume, strings.NewReader("c/0\n"))
 		require.NoError(t, err)
-		got := decideDummies(test.cluster.down(0).draw(), dummies, test.room)[0]
+		got := decideDummies(test.cluster.down(0).draw(), dummies, test.limits)[0]
 		assert.Equal(t, test.verdict, got.verdict, name)
 		assert.Equal(t, test.deactivateBy, got.deactivateBy, name)
 		assert.Contains(t, got.wait, test.wait, name)
@@ -67,21 +79,31 @@ func TestOnlyTheScriptCanCallAReplicaDamaged(t *testing.T) {
 	assert.ErrorContains(t, err, "the start script has not written")
 }
 
-func TestBlockingDummies(t *testing.T) {
+func TestDecideRunningDummy(t *testing.T) {
 	t.Parallel()
 	asked := func(twin clusterapi.ReplicaState) *fixture {
 		return newFixture(3).shard(0, active, twin, clusterapi.Recovery).change(2, func(v *topology.View) {
 			v.State.Collections[0].Transfers = []clusterapi.Transfer{{From: id(0), To: id(2)}}
 		})
 	}
-	assert.Equal(t, map[plan.ShardName]clusterapi.PeerID{{Collection: "c"}: id(1)}, blockingDummies(asked(active).dummy(0, 0).draw(), id(0)))
-	for name, cluster := range map[string]*fixture{
-		"an intact source":    asked(active),
-		"the twin is Dead":    asked(dead).dummy(0, 0),
-		"the twin is absent":  asked(active).dummy(0, 0).down(1),
-		"the twin is damaged": asked(active).dummy(0, 0).dummy(1, 0),
-		"nobody has asked":    newFixture(3).shard(0, active, active).dummy(0, 0),
+	idle := func() *fixture { return newFixture(3).shard(0, active, active, dead).dummy(0, 0) }
+	missedAnAbort := func(v *topology.View) { v.State.Collections[0].Replicas[2].State = clusterapi.Recovery }
+	left, deactivated := runningDummy{outdated: true}, runningDummy{outdated: true, deactivateBy: id(1)}
+	for name, test := range map[string]struct {
+		cluster *fixture
+		limits  recoveryLimits
+		want    runningDummy
+	}{
+		"it is asked for the shard": {cluster: asked(active).dummy(0, 0), want: deactivated},
+		"its peer disagrees":        {cluster: idle().change(0, missedAnAbort), want: deactivated},
+		"no room":                   {cluster: asked(active).dummy(0, 0), limits: noRoom, want: left},
+		"nobody has asked":          {cluster: idle(), want: left},
+		"an intact source":          {cluster: asked(active)},
+		"the twin is Dead":          {cluster: asked(dead).dummy(0, 0)},
+		"the twin is absent":        {cluster: asked(active).dummy(0, 0).down(1)},
+		"the twin is damaged":       {cluster: asked(active).dummy(0, 0).dummy(1, 0)},
 	} {
-		assert.Empty(t, blockingDummies(cluster.draw(), id(0)), name)
+		own := dummy{name: plan.ShardName{Collection: "c"}, peer: id(0)}
+		assert.Equal(t, test.want, decideRunningDummy(test.cluster.draw(), own, test.limits), name)
 	}
 }

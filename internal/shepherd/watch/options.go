@@ -44,6 +44,8 @@ type Options struct {
 	// Pod is the name of the sidecar's own pod, PodUID its UID.
 	Pod    string
 	PodUID string
+	// ServerVersion is that of the pod's image; it is empty if unknown.
+	ServerVersion string
 	// Client returns a client for the REST API of a pod, including the sidecar's own.
 	Client     func(pod string) *clusterapi.Client
 	Kubernetes Kubernetes

@@ -43,9 +43,9 @@ func (w *watcher) reconcilePreserved(ctx context.Context) {
 	targets := w.targets(w.ordinals(), func(reader topology.Reader) topology.Reader { return reader })
 	state, _ := topology.Observe(ctx, targets, w.options.AskTimeout)
 	seen, _ := w.seen()
-	w.deactivateBlockingDummies(ctx, state, seen.self.Peer)
 	for _, replica := range replicas {
 		if !dispensable(state, seen.self.Peer, replica) {
+			w.reconcileDummy(ctx, state, replica)
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(root, replica)); err != nil {
