@@ -1378,7 +1378,8 @@ tls:
   # -- How long before its expiry the certificate is renewed. At least 5m.
   # @type: duration
   renewBefore: 30d
-  # -- DNS names of the certificate, in addition to those of the Services in the cluster.
+  # -- DNS names and IP addresses of the certificate, in addition to the names of the Services in the cluster. Shepherd's
+  # CA also adds `localhost` and its addresses.
   # @type: []string
   extraNames: []
   # -- Entry with the certificate chain.

@@ -14,5 +14,15 @@ spec:
   # Peers are clients of each other.
   usages: [digital signature, server auth, client auth]
   dnsNames:
-    {{- include "qdrant.tls.names" . | nindent 4 }}
+    {{- $addresses := list }}
+    {{- range include "qdrant.tls.names" . | fromYamlArray }}
+    {{- if regexMatch `:|^[0-9]+(\.[0-9]+){3}$` . }}
+    {{- $addresses = append $addresses . }}
+    {{- else }}
+    - {{ . | quote }}
+    {{- end }}
+    {{- end }}
+  {{- with $addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
 {{- end }}

@@ -112,8 +112,10 @@ func (a Authority) Issue(names []string, valid time.Duration, now time.Time) (ma
 	if err != nil {
 		return nil, fmt.Errorf("creating the key of a certificate: %w", err)
 	}
+	dns, addresses := alternativeNames(slices.Concat(names, loopback))
 	certificate, err := sign(&x509.Certificate{
-		SerialNumber: newSerial(), DNSNames: names, Subject: pkix.Name{Organization: a.Certificate.Subject.Organization, CommonName: "servers"},
+		DNSNames: dns, IPAddresses: addresses,
+		SerialNumber: newSerial(), Subject: pkix.Name{Organization: a.Certificate.Subject.Organization, CommonName: "servers"},
 		NotBefore: now.Add(-backdated), NotAfter: earlier(now.Add(valid), a.Certificate.NotAfter),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}, a.Certificate, key.Public(), a.key)

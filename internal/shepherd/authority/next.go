@@ -9,7 +9,7 @@ import (
 
 // Settings describe the certificate of the servers.
 type Settings struct {
-	// Names are the DNS names of the servers.
+	// Names are the DNS names and IP addresses of the servers.
 	Names []string
 	// Lifetime is how long a certificate is valid, and RenewBefore how long before its end it is renewed.
 	Lifetime, RenewBefore time.Duration
@@ -56,7 +56,7 @@ func (s Settings) Next(p Present, now time.Time) (Step, string) {
 		return Issue, "there is no certificate"
 	case p.Chain[0].CheckSignatureFrom(a.Certificate) != nil:
 		return Issue, "another authority has signed the certificate"
-	case !slices.Equal(p.Chain[0].DNSNames, s.Names):
+	case !hasNames(p.Chain[0], s.Names):
 		return Issue, "the names of the servers have changed"
 	case p.Chain[0].NotAfter.Sub(now) < s.RenewBefore:
 		return Issue, "the certificate expires at " + p.Chain[0].NotAfter.UTC().Format(time.RFC3339)
