@@ -1188,9 +1188,9 @@ proxy:
     # -- Requests above the limit that are still served at once.
     # @min: 0
     burst: 4000
-    # -- Concurrent requests from one address.
+    # -- Concurrent requests from one address. Each gRPC call counts, also on a shared connection.
     # @min: 1
-    connections: 200
+    connections: 2000
     # -- Requests per second with the same API key. null: no limit.
     # @type: integer|null
     # @min: 1

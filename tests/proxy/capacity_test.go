@@ -67,8 +67,8 @@ func BenchmarkCapacity(b *testing.B) {
 	b.Logf("hardened, 3 pods: %.1f searches a second", three)
 	for _, pods := range []int{3, 10} {
 		c.place(pods)
-		n := startBefore(b, c.servers[0], startService(b, c.servers[:pods]...).addresses, "spreadSearches: true")
-		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rate(pods, "http://"+n.http)/three)
+		n := startBefore(b, c.servers[0], startService(b, c.servers[:pods]...).Addresses, "spreadSearches: true")
+		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rate(pods, "http://"+n.REST)/three)
 	}
 }
 

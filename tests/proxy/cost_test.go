@@ -46,7 +46,7 @@ func BenchmarkCost(b *testing.B) {
 	address, encrypted := serveTLS(b)
 	ways := []*way{
 		{name: "direct", words: open(b, plain.GRPC(), nil)},
-		{name: "proxy", words: open(b, proxy.grpc, nil)},
+		{name: "proxy", words: open(b, proxy.GRPC, nil)},
 		{name: "tls", words: open(b, address, encrypted)},
 	}
 	for _, w := range []*way{ways[0], ways[2]} { // the proxy leads to the first one

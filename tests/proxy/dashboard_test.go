@@ -47,7 +47,7 @@ func TestDashboardInABrowser(t *testing.T) {
 // visit opens the dashboard in a browser and returns what the page reports.
 func (n *nginx) visit(t *testing.T, browser string) string {
 	t.Helper()
-	profile, url := t.TempDir(), "http://"+n.http+"/dashboard"
+	profile, url := t.TempDir(), "http://"+n.REST+"/dashboard"
 	arguments := []string{"--headless", "--no-remote", "--profile", profile, url}
 	if !strings.Contains(filepath.Base(browser), "firefox") {
 		// Chromium's sandbox does not work for root, and not in most containers.

@@ -79,7 +79,7 @@ func TestHeadersOnEveryStatus(t *testing.T) {
 	t.Parallel()
 	server := serve(t)
 	n := start(t, server, "limits: {requestsPerSecond: 1, burst: 20}")
-	url := "http://" + n.http
+	url := "http://" + n.REST
 	for path, want := range map[string]int{
 		"/collections": http.StatusOK, "/collections/none": http.StatusNotFound, "/metrics": http.StatusForbidden,
 		"/health": http.StatusOK, "/readiness": http.StatusOK, "/": http.StatusOK,
@@ -108,14 +108,14 @@ func TestHeadersOnEveryStatus(t *testing.T) {
 	changed := maps.Clone(headers)
 	delete(changed, "Referrer-Policy")
 	changed["X-Frame-Options"], changed["X-Added"] = "SAMEORIGIN", "yes"
-	response := call(t, http.DefaultClient, "GET", "http://"+other.http+"/collections", nil)
+	response := call(t, http.DefaultClient, "GET", "http://"+other.REST+"/collections", nil)
 	requireHeaders(t, response, changed)
 	assert.Empty(t, response.Header.Values("Referrer-Policy"))
-	dashboard := call(t, http.DefaultClient, "GET", "http://"+other.http+"/dashboard", nil)
+	dashboard := call(t, http.DefaultClient, "GET", "http://"+other.REST+"/dashboard", nil)
 	assert.Contains(t, dashboard.Header.Get("Content-Security-Policy"), "default-src 'self'")
 	assert.Equal(t, []string{"no-cache"}, dashboard.Header.Values("Cache-Control"))
 	server.Kill()
-	gone := call(t, http.DefaultClient, "GET", "http://"+other.http+"/collections", nil)
+	gone := call(t, http.DefaultClient, "GET", "http://"+other.REST+"/collections", nil)
 	assert.Equal(t, http.StatusBadGateway, gone.StatusCode)
 	requireHeaders(t, gone, changed)
 }
@@ -138,10 +138,10 @@ func TestAdministration(t *testing.T) {
 		"PUT /quotas": true, "GET /stacktrace": true, "POST /audit/logs": true, "GET /metricsx": true,
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		response := call(t, http.DefaultClient, method, "http://"+closed.http+path, nil)
+		response := call(t, http.DefaultClient, method, "http://"+closed.REST+path, nil)
 		assert.Equal(t, refused, response.StatusCode == http.StatusForbidden, "%s: %s", request, response.Text)
 	}
-	assert.Equal(t, http.StatusOK, call(t, http.DefaultClient, "GET", "http://"+open.http+"/metrics", nil).StatusCode)
+	assert.Equal(t, http.StatusOK, call(t, http.DefaultClient, "GET", "http://"+open.REST+"/metrics", nil).StatusCode)
 }
 
 // TestGRPC: errors of the proxy arrive as codes of gRPC.
@@ -155,7 +155,7 @@ func TestGRPC(t *testing.T) {
 		t.Cleanup(func() { assert.NoError(t, db.Close()) })
 		return db
 	}
-	db := connect(n.grpc)
+	db := connect(n.GRPC)
 	names, err := db.Collections(t.Context())
 	require.NoError(t, err)
 	assert.Empty(t, names)
@@ -172,7 +172,7 @@ func TestGRPC(t *testing.T) {
 	}
 	assert.Equal(t, []string{"1"}, trailer.Get("retry-after"))
 	assert.ErrorIs(t, err, vector.ErrRateLimited)
-	other := connect(start(t, server, "").grpc)
+	other := connect(start(t, server, "").GRPC)
 	server.Kill()
 	_, err = other.Collections(t.Context())
 	require.ErrorIs(t, err, vector.ErrUnavailable)
@@ -185,7 +185,7 @@ func TestIDs(t *testing.T) {
 	t.Parallel()
 	server := serve(t)
 	n := start(t, server, "administration: true, trustedNetworks: [127.0.0.1/32]")
-	url := "http://" + n.http
+	url := "http://" + n.REST
 	response := call(t, http.DefaultClient, "GET", url+"/collections?secret=1", nil,
 		"X-Request-Id", "order-7", "X-Forwarded-For", "198.51.100.7", "Forwarded", "for=203.0.113.66", "User-Agent", "a\xff\"b")
 	assert.Equal(t, "order-7", response.Header.Get("X-Request-Id"))
@@ -220,7 +220,7 @@ func TestTheLimitOfAKey(t *testing.T) {
 	n := start(t, serve(t), "limits: {requestsPerSecondOfKey: 1, burst: 5}")
 	refused, began := 0, time.Now()
 	for i := range 40 {
-		if call(t, http.DefaultClient, "GET", "http://"+n.http+"/collections", nil, "Authorization", fmt.Sprint("Bearer ", i)).StatusCode == http.StatusTooManyRequests {
+		if call(t, http.DefaultClient, "GET", "http://"+n.REST+"/collections", nil, "Authorization", fmt.Sprint("Bearer ", i)).StatusCode == http.StatusTooManyRequests {
 			refused++
 		}
 	}
@@ -236,7 +236,7 @@ func TestNothingIsStored(t *testing.T) {
 	}
 	n := start(t, serve(t), "")
 	const size = 8 << 20
-	connection, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.http)
+	connection, err := new(net.Dialer).DialContext(t.Context(), "tcp", n.REST)
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, connection.Close()) }()
 	_, err = fmt.Fprintf(connection, "PUT /collections/x/points HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", size)
@@ -247,7 +247,7 @@ func TestNothingIsStored(t *testing.T) {
 	require.NoError(t, err)
 	for _, file := range open {
 		if name, err := os.Readlink(file); err == nil {
-			assert.NotContains(t, name, n.directory+"/client/")
+			assert.NotContains(t, name, n.Directory+"/client/")
 		}
 	}
 }
@@ -263,7 +263,7 @@ func TestSnapshotsPassThrough(t *testing.T) {
 	_, err = file.Write(make([]byte, 40<<20))
 	require.NoError(t, err)
 	require.NoError(t, form.Close())
-	response := call(t, http.DefaultClient, "POST", "http://"+n.http+"/collections/x/snapshots/upload", &body, "Content-Type", form.FormDataContentType())
+	response := call(t, http.DefaultClient, "POST", "http://"+n.REST+"/collections/x/snapshots/upload", &body, "Content-Type", form.FormDataContentType())
 	// The server has read it all, and says that it is no snapshot.
 	assert.NotContains(t, []int{http.StatusRequestEntityTooLarge, http.StatusBadGateway, http.StatusOK}, response.StatusCode, response.Text)
 }
@@ -275,12 +275,12 @@ func TestARenewedCertificate(t *testing.T) {
 	n := start(t, serve(t), "tls: {existingSecret: public}")
 	for _, name := range []string{"first.example.org", "second.example.org"} {
 		certificate := certificatetest.NewAuthority(t).Issue(t, x509.Certificate{DNSNames: []string{name}})
-		certificate.Write(t, n.directory)
+		certificate.Write(t, n.Directory)
 		for protocol, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
 			client := &http.Client{Transport: &http.Transport{
 				TLSClientConfig: &tls.Config{RootCAs: certificate.Pool(t), ServerName: name, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: http2, DisableKeepAlives: true,
 			}}
-			response := call(t, client, "GET", "https://"+n.http+"/collections", nil)
+			response := call(t, client, "GET", "https://"+n.REST+"/collections", nil)
 			assert.Equal(t, protocol, response.Proto)
 			secured := maps.Clone(headers)
 			secured["Strict-Transport-Security"] = "max-age=31536000; includeSubDomains"
@@ -288,8 +288,8 @@ func TestARenewedCertificate(t *testing.T) {
 		}
 	}
 	certificate := certificatetest.NewAuthority(t).Issue(t, x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
-	certificate.Write(t, n.directory)
-	for _, address := range []string{n.http, n.grpc} {
+	certificate.Write(t, n.Directory)
+	for _, address := range []string{n.REST, n.GRPC} {
 		assert.ElementsMatch(t, certificatetest.Modern, certificate.Accepted(t, address))
 	}
 }
@@ -300,8 +300,8 @@ func TestConnectionsOfTheKubelet(t *testing.T) {
 	server := serve(t)
 	n := start(t, server, "")
 	server.Kill()
-	assert.Equal(t, http.StatusOK, call(t, http.DefaultClient, "GET", "http://"+n.status+"/healthz", nil).StatusCode)
-	assert.Contains(t, call(t, http.DefaultClient, "GET", "http://"+n.status+"/status", nil).Text, "Active connections")
+	assert.Equal(t, http.StatusOK, call(t, http.DefaultClient, "GET", "http://"+n.Status+"/healthz", nil).StatusCode)
+	assert.Contains(t, call(t, http.DefaultClient, "GET", "http://"+n.Status+"/status", nil).Text, "Active connections")
 }
 
 // TestMetrics: Given a proxy that shepherd measures; When requests succeed and fail through both APIs; Then each is counted
@@ -310,14 +310,14 @@ func TestMetrics(t *testing.T) {
 	t.Parallel()
 	server := serve(t)
 	n := start(t, server, "")
-	certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, n.directory)
+	certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, n.Directory)
 	metrics := qdrantprocess.FreeAddress(t)
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan int)
 	go func() {
 		process := command.Process{Env: func(string) string { return "" }, In: strings.NewReader(""), Out: io.Discard, Err: io.Discard}
 		ended <- command.Run(ctx, "test", []string{
-			"proxy-metrics", "--listen=" + n.measures, "--metrics-listen=" + metrics, "--status=http://" + n.status + "/status", "--certificate=" + n.directory + "/tls.crt",
+			"proxy-metrics", "--listen=" + n.Measures, "--metrics-listen=" + metrics, "--status=http://" + n.Status + "/status", "--certificate=" + n.Directory + "/tls.crt",
 		}, process)
 	}()
 	t.Cleanup(func() {
@@ -337,10 +337,10 @@ func TestMetrics(t *testing.T) {
 
 	for path, times := range map[string]int{"/collections": 3, "/collections/none": 2, "/metrics": 1} {
 		for range times {
-			call(t, http.DefaultClient, "GET", "http://"+n.http+path, nil)
+			call(t, http.DefaultClient, "GET", "http://"+n.REST+path, nil)
 		}
 	}
-	db, err := vector.Connect(t.Context(), vector.Config{Target: n.grpc, APIKey: key, Retry: vector.Retry{Attempts: 1}})
+	db, err := vector.Connect(t.Context(), vector.Config{Target: n.GRPC, APIKey: key, Retry: vector.Retry{Attempts: 1}})
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, db.Close()) }()
 	_, err = db.Raw().GetSnapshotsClient().ListFull(t.Context(), &qdrant.ListFullSnapshotsRequest{}) // refused by the proxy

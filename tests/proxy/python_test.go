@@ -24,7 +24,7 @@ func TestPythonClient(t *testing.T) {
 		for _, protocol := range []string{"rest", "grpc"} {
 			n, name := start(t, server, values), scene+"-"+protocol
 			call(t, http.DefaultClient, "PUT", server.URL()+"/collections/"+name, strings.NewReader(`{"vectors": {"size": 1, "distance": "Dot"}}`), "Content-Type", "application/json")
-			output, err := exec.CommandContext(t.Context(), "python3", "testdata/client.py", n.http, n.grpc, key, name).CombinedOutput()
+			output, err := exec.CommandContext(t.Context(), "python3", "testdata/client.py", n.REST, n.GRPC, key, name).CombinedOutput()
 			require.NoError(t, err, "%s: %s", name, output)
 			assert.Contains(t, call(t, http.DefaultClient, "GET", server.URL()+"/collections/"+name, nil).Text, `"points_count":1280`, name)
 		}

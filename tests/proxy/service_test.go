@@ -11,12 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 )
 
 // service does what kube-proxy does for a Service without affinity: each new connection goes to a random ready server,
 // and stays with it.
 type service struct {
-	addresses
+	profile.Addresses
 	ready atomic.Pointer[[]*qdrantprocess.Server]
 }
 
@@ -24,14 +25,14 @@ func startService(t testing.TB, ready ...*qdrantprocess.Server) *service {
 	t.Helper()
 	s := &service{}
 	s.ready.Store(&ready)
-	s.rest = listen(t, func() string { return s.choose().rest })
-	s.grpc = listen(t, func() string { return s.choose().grpc })
+	s.REST = listen(t, func() string { return s.choose().REST })
+	s.GRPC = listen(t, func() string { return s.choose().GRPC })
 	return s
 }
 
-func (s *service) choose() addresses {
+func (s *service) choose() profile.Addresses {
 	ready := *s.ready.Load()
-	return addressesOf(ready[rand.IntN(len(ready))])
+	return profile.AddressesOf(ready[rand.IntN(len(ready))])
 }
 
 func listen(t testing.TB, choose func() string) (address string) {

@@ -30,8 +30,8 @@ func TestSearchesAreSpread(t *testing.T) {
 		send("PUT", server.URL()+"/collections/c/points?wait=true", fmt.Sprintf(`{"points": [{"id": %d, "vector": [1]}]}`, i))
 	}
 	searches := startService(t, servers...)
-	n := startBefore(t, servers[0], searches.addresses, "spreadSearches: true, limits: {requestsPerSecond: 1000000}")
-	db, err := workload.Connect(n.grpc, key, nil)
+	n := startBefore(t, servers[0], searches.Addresses, "spreadSearches: true, limits: {requestsPerSecond: 1000000}")
+	db, err := workload.Connect(n.GRPC, key, nil)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = db.Close() })
 
@@ -39,7 +39,7 @@ func TestSearchesAreSpread(t *testing.T) {
 		var answer struct {
 			Result struct{ Points []struct{ ID uint64 } }
 		}
-		require.NoError(t, json.Unmarshal([]byte(send("POST", "http://"+n.http+"/collections/c/points/"+operation, "{}")), &answer))
+		require.NoError(t, json.Unmarshal([]byte(send("POST", "http://"+n.REST+"/collections/c/points/"+operation, "{}")), &answer))
 		return answer.Result.Points[0].ID
 	}
 	for api, answeredBy := range map[string]func() uint64{
@@ -62,6 +62,6 @@ func TestSearchesAreSpread(t *testing.T) {
 		}
 	}
 	assert.Zero(t, overREST("scroll"))
-	send("PUT", "http://"+n.http+"/collections/c/points?wait=true", `{"points": [{"id": 7, "vector": [1]}]}`)
+	send("PUT", "http://"+n.REST+"/collections/c/points?wait=true", `{"points": [{"id": 7, "vector": [1]}]}`)
 	send("GET", servers[0].URL()+"/collections/c/points/7", "")
 }

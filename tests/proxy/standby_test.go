@@ -33,13 +33,13 @@ func TestAStandbyRefusesWrites(t *testing.T) {
 		"POST aliases": true, "POST aliases?/points": true, "POST c/snapshots/upload": true, "POST c/shards/delete": true, "PUT c/index": true,
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		response := call(t, http.DefaultClient, method, "http://"+n.http+"/collections/"+path, nil)
+		response := call(t, http.DefaultClient, method, "http://"+n.REST+"/collections/"+path, nil)
 		assert.Equal(t, refused, response.StatusCode == http.StatusForbidden, request)
 		assert.Equal(t, refused, strings.Contains(response.Text, "is a standby"), request)
 		requireHeaders(t, response, headers)
 	}
 
-	db, err := vector.Connect(t.Context(), vector.Config{Target: n.grpc, APIKey: key, Retry: vector.Retry{Attempts: 1}})
+	db, err := vector.Connect(t.Context(), vector.Config{Target: n.GRPC, APIKey: key, Retry: vector.Retry{Attempts: 1}})
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, db.Close()) }()
 	writes := regexp.MustCompile(`^(Upsert|Update|Delete|Create|Set|Overwrite|Clear)`)
@@ -60,7 +60,7 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	require.NoError(t, from.Upsert(t.Context(), name, clusterapi.Object{"id": 1, "vector": clusterapi.Object{}}))
 	version, err := to.Version(t.Context())
 	require.NoError(t, err)
-	url := "http://" + start(t, primary, "only: true", asStandby).http
+	url := "http://" + start(t, primary, "only: true", asStandby).REST
 	require.NoError(t, standby.New(standby.Options{
 		Primary: standby.ThroughProxy(url, http.DefaultClient), Standby: clusterclient.Cluster{Seeds: []*clusterapi.Client{to}},
 		Peers: 1, Versions: []string{version}, Log: slog.New(slog.DiscardHandler),

@@ -11,6 +11,7 @@ has just stopped.
 {{- $standby := include "qdrant.standby" . -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 worker_processes {{ int $proxy.workers }};
+worker_rlimit_nofile 16384; # the soft limit is often 1024, and each call takes two connections
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
 pid /tmp/nginx.pid;
 
@@ -156,10 +157,11 @@ http {
     {{- if $proxy.spreadSearches }}
 
     # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
-    # soon after it has turned unready.
+    # soon after it has turned unready. A Service offers the pod of a lost node for about 50 seconds, so a search tries
+    # six connections within the five seconds for which clients wait.
     {{- range $api, $port := dict "rest" 6333 "grpc" 6334 }}
     upstream {{ $api }}-searches {
-        {{- range until 3 }}
+        {{- range until 6 }}
         server {{ include "qdrant.proxy.searches" $ }}:{{ $port }} max_fails=0;
         {{- end }}
         keepalive 32;
@@ -258,6 +260,7 @@ http {
         }
         {{- if $proxy.spreadSearches }}
         location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+            proxy_connect_timeout 500ms;
             proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
         }
         {{- end }}
@@ -320,6 +323,7 @@ http {
         {{- end }}
         {{- if $proxy.spreadSearches }}
         location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
+            grpc_connect_timeout 500ms;
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-searches;
         }
         {{- end }}

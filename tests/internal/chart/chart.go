@@ -301,6 +301,25 @@ func Scenario(file string) Option {
 	}
 }
 
+// DefaultProfiles are those that `make install` gives a new release.
+var DefaultProfiles = []string{"values-prod.yaml", "values-hardened.yaml", "values-low-latency.yaml"}
+
+// DefaultInstallation renders the published chart with them.
+func DefaultInstallation() Option {
+	return func(r *render) {
+		Published()(r)
+		Over(DefaultProfiles...)(r)
+	}
+}
+
+// Paths returns the paths of files in values/.
+func Paths(files ...string) (paths []string) {
+	for _, file := range files {
+		paths = append(paths, filepath.Join(Root(), "values", file))
+	}
+	return paths
+}
+
 // Layers returns the files that Scenario uses, lowest first.
 func Layers(file string) []string {
 	var r render

@@ -1,0 +1,132 @@
+package profile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+)
+
+// Addresses are those of a server, a Service or the proxy, as host:port.
+type Addresses struct{ REST, GRPC string }
+
+// AddressesOf returns those of a server.
+func AddressesOf(server *qdrantprocess.Server) Addresses {
+	_, rest, _ := strings.Cut(server.URL(), "://")
+	return Addresses{REST: rest, GRPC: server.GRPC()}
+}
+
+// Proxy is a running nginx.
+type Proxy struct {
+	Addresses
+	// Status is the address for probes, and Measures the one at which shepherd can measure the requests.
+	Status, Measures string
+	// Directory has access.log, and the certificate.
+	Directory string
+	process   *childprocess.Process
+}
+
+// FindNginx returns the path of NGINX_BIN, or of the nginx on the PATH.
+func FindNginx() (string, error) {
+	path, err := exec.LookPath(cmp.Or(os.Getenv("NGINX_BIN"), "nginx"))
+	if err != nil {
+		return "", fmt.Errorf("there is no nginx; run `make programs`, or set NGINX_BIN: %w", err)
+	}
+	return path, nil
+}
+
+// StartProxy runs nginx with a rendered configuration. Spread searches go to each of searches in turn, and session affinity
+// leads all else to server.
+func StartProxy(ctx context.Context, directory, config string, server Addresses, searches ...Addresses) (*Proxy, error) {
+	binary, err := FindNginx()
+	if err != nil {
+		return nil, err
+	}
+	ports, err := qdrantprocess.FreePorts(ctx, 4)
+	if err != nil {
+		return nil, err
+	}
+	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
+	p := &Proxy{Addresses: Addresses{address(0), address(1)}, Status: address(2), Measures: address(3), Directory: directory}
+	path := filepath.Join(directory, "nginx.conf")
+	if err := os.WriteFile(path, []byte(p.localize(config, server, searches)), 0o600); err != nil {
+		return nil, fmt.Errorf("writing the proxy's configuration: %w", err)
+	}
+	options := "daemon off;"
+	if os.Getuid() == 0 { // nginx would change to another user, which may not exist
+		options += " user root root;"
+	}
+	command := exec.CommandContext(context.WithoutCancel(ctx), binary, "-c", path, "-e", "stderr", "-g", options)
+	p.process, err = childprocess.Start(command, childprocess.Files{Log: filepath.Join(directory, "log")})
+	if err != nil {
+		return nil, err
+	}
+	if err := wait.Until(ctx, "nginx to listen", wait.Options{}, p.listens); err != nil {
+		return nil, errors.Join(err, p.Stop())
+	}
+	return p, nil
+}
+
+var podAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
+
+// localize replaces what differs between a pod and this machine.
+func (p *Proxy) localize(config string, server Addresses, searches []Addresses) string {
+	for i := range strings.Count(config, "q-qdrant-searches:6333") {
+		next := searches[i%len(searches)]
+		config = strings.Replace(config, "q-qdrant-searches:6333", next.REST, 1)
+		config = strings.Replace(config, "q-qdrant-searches:6334", next.GRPC, 1)
+	}
+	return strings.NewReplacer(
+		"listen 6333", "listen "+p.REST,
+		"listen 6334", "listen "+p.GRPC,
+		"listen 8080", "listen "+p.Status,
+		"127.0.0.1:6339,", p.Measures+",",
+		"q-qdrant-upstream:6333", server.REST,
+		"q-qdrant-upstream:6334", server.GRPC,
+		"include /tmp/resolver.conf;", "",
+		"/tmp/", p.Directory+"/",
+		"/servers/", p.Directory+"/",
+		"/dev/stdout", p.Directory+"/access.log",
+		"default /tls;", "default "+p.Directory+";",
+	).Replace(podAddress.ReplaceAllString(config, server.REST))
+}
+
+func (p *Proxy) listens(ctx context.Context) error {
+	if !p.process.Running() {
+		text, err := os.ReadFile(filepath.Join(p.Directory, "log"))
+		return wait.Permanent(errors.Join(fmt.Errorf("it ended: %s", text), err))
+	}
+	connection, err := new(net.Dialer).DialContext(ctx, "tcp", p.Status)
+	if err != nil {
+		return err
+	}
+	return connection.Close()
+}
+
+// Workers returns the processes that serve requests. Without /proc, there are none.
+func (p *Proxy) Workers() (workers []procfs.Proc) {
+	all, _ := procfs.AllProcs()
+	for _, process := range all {
+		stat, err := process.Stat()
+		if err == nil && stat.PPID == p.process.Process.Pid {
+			workers = append(workers, process)
+		}
+	}
+	return workers
+}
+
+// Stop ends nginx.
+func (p *Proxy) Stop() error { return p.process.Stop(time.Minute) }
