@@ -346,28 +346,31 @@ func TestThresholdsFitTheTier(t *testing.T) {
 
 func TestTargetsOfTheInstalledProfiles(t *testing.T) {
 	t.Parallel()
-	measured := func(installation string, params *vector.SearchParams, cpu, recall float64) Installed {
+	measured := func(installation string, replicas int, keeps, cpu, recall float64) Installed {
 		return Installed{
-			Installation: installation, Points: 100_000, Params: params, ServerCPU: stat.Spread{Median: cpu, N: 1}, Promise: Promise{Recall: recall},
+			Installation: installation, Points: 100_000, Replicas: replicas, BuildCPU: 60, Keeps: keeps,
+			ServerCPU: stat.Spread{Median: cpu, N: 1}, Promise: Promise{Recall: recall},
 		}
 	}
-	tuned := &vector.SearchParams{EF: 16}
-	filtered := measured(production, tuned, 99, 1)
-	filtered.Filtered = true
+	tuned := measured(standard, 3, 1, 1, 0.5)
+	tuned.Params = &vector.SearchParams{EF: 16}
 
-	bars := installedBars([]Installed{
-		filtered,
-		measured(baseline, nil, 9, 1), measured(baseline, tuned, 4, 0.96),
-		measured(production, nil, 28, 0.99), measured(production, tuned, 5, 0.96),
-		measured(lowLatency, nil, 3, 0.94),
-	})
-
-	var got []string
-	for _, bar := range bars {
-		got = append(got, bar.Measured+" "+string(bar.Verdict))
+	got := map[string]stat.Verdict{}
+	for _, bar := range installedBars([]Installed{
+		tuned, measured(baseline, 1, 1, 10, 1), measured(production, 2, 1, 99, 1),
+		measured(standard, 3, 0.1, 99, 0.96), measured(standard, 3, 1, 9, 0.97),
+	}) {
+		got[bar.Measured] = bar.Verdict
 	}
-	want := []string{"1.25x " + string(stat.Pass), "3.11x " + string(stat.Fail), "0.33x " + string(stat.Fail)}
-	assert.Equal(t, want, got, "the last is fast at too low a recall, and the million was not measured")
+	assert.Equal(t, map[string]stat.Verdict{"0.90x": stat.Fail, "0.33x": stat.Pass, "0.970": stat.Fail, "0.960": stat.Pass}, got)
+}
+
+func TestOnlyTheMarkedTableIsReplaced(t *testing.T) {
+	t.Parallel()
+	const marker, table, rest = "<!-- make bench: a -->\n\n", "| new |\n| --- |\n\n", "Text.\n\n| other |\n"
+	for text, want := range map[string]string{marker + "| old |\n\n" + rest: marker + table + rest, marker + rest: marker + table + rest, rest: rest} {
+		assert.Equal(t, want, string(replaceTable([]byte(text), "a", func(p *page) { p.table([]string{"new"}, nil) })))
+	}
 }
 
 func TestDeprecatedPhasesSelectTheInstalledProfiles(t *testing.T) {

@@ -16,23 +16,30 @@ import (
 
 // installation is a way to install Qdrant.
 type installation struct {
-	name     string
-	peers    int
-	profiles []string
+	name            string
+	peers, replicas int
+	profiles        []string
+	set             string // Helm's --set
 }
 
 const (
 	baseline   = "baseline"
 	production = "production"
-	lowLatency = "low-latency"
+	// standard is the installation of `make install`, and oneServer the same with one peer and one shard.
+	standard  = "default"
+	oneServer = "one-server"
 )
+
+var standardProfiles = []string{"prod", "hardened", "low-latency"}
 
 // The baseline has the server's own defaults, which give three peers three shards, as the official chart does.
 var installations = []installation{
-	{baseline, 3, nil},
-	{"development", 1, []string{"dev"}},
-	{production, 3, []string{"prod"}},
-	{lowLatency, 3, []string{"prod", "low-latency"}},
+	{name: baseline, peers: 3, replicas: 1},
+	{name: "development", peers: 1, replicas: 1, profiles: []string{"dev"}},
+	{name: production, peers: 3, replicas: 2, profiles: []string{"prod"}},
+	{name: "low-latency", peers: 3, replicas: 3, profiles: []string{"prod", "low-latency"}},
+	{name: standard, peers: 3, replicas: 3, profiles: standardProfiles},
+	{name: oneServer, peers: 1, replicas: 1, profiles: standardProfiles, set: "collection.shardNumber=1"},
 }
 
 func installationNames() (names []string) {
@@ -42,19 +49,23 @@ func installationNames() (names []string) {
 	return names
 }
 
-// grouped is a point in one of ten groups of the same size.
+// grouped is a point in one of ten groups of the same size, and in one of a hundred subgroups.
 type grouped struct {
-	ID     uint64    `vector:",id"`
-	Vector []float32 `vector:",vector,unnamed"`
-	Group  int       `vector:"group,index"`
+	ID       uint64    `vector:",id"`
+	Vector   []float32 `vector:",vector,unnamed"`
+	Group    int       `vector:"group,index"`
+	Subgroup int       `vector:"subgroup,index"`
 }
 
 func groupedAt(set wordvectors.Set, row int) grouped {
-	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: row % 10}
+	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: row % 10, Subgroup: row % 100}
 }
 
 // cluster is a running installation with one collection.
 type cluster struct {
+	installation
+	proxy      *profile.Proxy
+	connection vector.Config
 	servers    *qdrantprocess.Cluster
 	directory  string
 	db         *vector.DB
@@ -62,24 +73,48 @@ type cluster struct {
 }
 
 // start runs the servers. The caller closes the cluster, also after an error.
-func (c *cluster) start(ctx context.Context, o Options, i installation) (err error) {
-	config := ""
-	if i.profiles != nil {
-		if config, err = profile.Render(ctx, o.Helm, i.profiles...); err != nil {
+func (c *cluster) start(ctx context.Context, o Options) (err error) {
+	var release profile.Release
+	if c.profiles != nil {
+		if release, err = profile.Render(ctx, o.Helm, c.set, c.profiles...); err != nil {
 			return err
 		}
 	}
 	if c.directory, err = os.MkdirTemp("", "vector-bench-"); err != nil {
 		return fmt.Errorf("making a directory for the servers: %w", err)
 	}
-	if c.servers, err = profile.Start(ctx, c.directory, i.peers, config, qdrantprocess.Options{Binary: o.ServerBinary}); err != nil {
+	options := qdrantprocess.Options{Binary: o.ServerBinary}
+	if release.Proxy != "" { // the profile with the proxy also has TLS
+		options.TLS = c.directory
+		if c.connection.TLS, err = profile.WriteCertificate(c.directory, profile.ServerName); err != nil {
+			return err
+		}
+	}
+	if c.servers, err = profile.Start(ctx, c.directory, c.peers, release.Server, options); err != nil {
 		return err
 	}
-	c.db, err = vector.Connect(ctx, vector.Config{Target: "static:///" + strings.Join(c.servers.GRPC(), ","), APIKey: profile.APIKey})
+	return c.connect(ctx, release)
+}
+
+// connect takes the way of a client, which leads through nginx if the release has it.
+func (c *cluster) connect(ctx context.Context, release profile.Release) (err error) {
+	c.connection.APIKey = profile.APIKey
+	c.connection.Target = "static:///" + strings.Join(c.servers.GRPC(), ",")
+	if release.Proxy != "" {
+		var servers []profile.Addresses
+		for _, s := range c.servers.Servers {
+			servers = append(servers, profile.AddressesOf(s))
+		}
+		if c.proxy, err = profile.StartProxy(ctx, c.directory, release.Proxy, servers[0], servers...); err != nil {
+			return err
+		}
+		c.connection.Target = c.proxy.GRPC
+	}
+	c.db, err = vector.Connect(ctx, c.connection)
 	return err
 }
 
-// load creates the collection with only its size, its distance and the index for the filter. It returns when every
+// load creates the collection with only its size, its distance and the indexes for the filters. It returns when every
 // replica has been optimized.
 func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workload.Indexed, err error) {
 	c.collection, err = vector.Open[grouped](ctx, c.db, mainCollection, vector.Size("", len(base.Vectors[0])))
@@ -90,7 +125,7 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 		return indexed, err
 	}
 	for _, address := range c.servers.GRPC() { // a peer answers for its own replicas, where it has them
-		peer, err := workload.Connect(address, profile.APIKey, nil)
+		peer, err := workload.Connect(address, profile.APIKey, c.connection.TLS)
 		if err != nil {
 			return indexed, err
 		}
@@ -103,8 +138,27 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 	return indexed, nil
 }
 
-// cpu is the processor time that all servers have used so far.
-func (c *cluster) cpu() (used time.Duration) {
+// cpu is the processor time that all servers and nginx have used so far.
+func (c *cluster) cpu() time.Duration {
+	used := c.serverCPU()
+	if c.proxy == nil {
+		return used
+	}
+	for _, worker := range c.proxy.Workers() {
+		used += (&server{pid: worker.PID}).cpu()
+	}
+	return used
+}
+
+// meter returns a function that reports the cores that each server has used since, on average.
+func (c *cluster) meter() func() float64 {
+	before, began := c.serverCPU(), time.Now()
+	return func() float64 {
+		return (c.serverCPU() - before).Seconds() / time.Since(began).Seconds() / float64(c.peers)
+	}
+}
+
+func (c *cluster) serverCPU() (used time.Duration) {
 	for _, s := range c.servers.Servers {
 		used += (&server{pid: s.PID()}).cpu()
 	}
@@ -114,6 +168,9 @@ func (c *cluster) cpu() (used time.Duration) {
 func (c *cluster) close() {
 	if c.db != nil {
 		_ = c.db.Close()
+	}
+	if c.proxy != nil {
+		_ = c.proxy.Stop()
 	}
 	if c.servers != nil {
 		c.servers.Close()

@@ -7,16 +7,13 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
-// search selects an unfiltered search of the phase installed.
-type search struct {
-	installation string
-	points       int
-	tuned        bool
-}
+// targetPoints is the size for which the default installation has targets.
+const targetPoints = 100_000
 
-func (s search) in(all []Installed) (Installed, bool) {
+// withoutParameters finds a search in a collection of that size.
+func withoutParameters(all []Installed, installation string, keeps float64) (Installed, bool) {
 	index := slices.IndexFunc(all, func(i Installed) bool {
-		return !i.Filtered && s == search{i.Installation, i.Points, i.Params != nil}
+		return i.Installation == installation && i.Points == targetPoints && i.Keeps == keeps && i.Params == nil
 	})
 	if index < 0 {
 		return Installed{}, false
@@ -24,38 +21,48 @@ func (s search) in(all []Installed) (Installed, bool) {
 	return all[index], true
 }
 
-// installedTargets bound the servers' processor time for a search, relative to another search of the same run.
-var installedTargets = []struct {
-	name        string
-	ours, other search
-	most        float64
-}{
-	{"production against the baseline, both tuned", search{production, 100_000, true}, search{baseline, 100_000, true}, 1.25},
-	{"production against the baseline, without parameters", search{production, 100_000, false}, search{baseline, 100_000, false}, 3},
-	{"low-latency against the baseline, without parameters", search{lowLatency, 100_000, false}, search{baseline, 100_000, false}, 2.0 / 3},
-	{"production with a million points against 100,000, tuned", search{production, 1_000_000, true}, search{production, 100_000, true}, 3},
-}
+var recallTargets = []struct{ keeps, least float64 }{{1, 0.98}, {0.1, 0.95}, {0.01, 0.95}}
 
-// installedBars has a bar for each target whose two searches were measured.
+// installedBars has a bar for each target that was measured.
 func installedBars(all []Installed) (bars []Bar) {
-	for _, target := range installedTargets {
-		ours, measured := target.ours.in(all)
-		other, otherMeasured := target.other.in(all)
-		if !measured || !otherMeasured || other.ServerCPU.Median == 0 {
-			continue
+	ours, measured := withoutParameters(all, standard, 1)
+	other, _ := withoutParameters(all, baseline, 1)
+	if measured && other.ServerCPU.Median > 0 {
+		bars = append(bars,
+			ratioBar("CPU time of a search without parameters", ours.ServerCPU.Median/other.ServerCPU.Median, 0.85),
+			ratioBar("CPU time to build a replica", ours.buildCPUOfReplica()/other.buildCPUOfReplica(), 0.75))
+	}
+	for _, installation := range []string{standard, oneServer} {
+		for _, target := range recallTargets {
+			search, found := withoutParameters(all, installation, target.keeps)
+			if !found {
+				continue
+			}
+			bars = append(bars, Bar{
+				Name:   fmt.Sprintf("recall@10 without parameters: %s, in %.0f %% of the points", installation, 100*target.keeps),
+				Wanted: fmt.Sprintf("≥ %g", target.least), Measured: fmt.Sprintf("%.3f", search.Recall),
+				Verdict: passIf(search.Recall >= target.least), Asked: true,
+			})
 		}
-		ratio := ours.ServerCPU.Median / other.ServerCPU.Median
-		bar := Bar{
-			Name: "CPU time of a search: " + target.name, Wanted: fmt.Sprintf("≤ %.2fx, at a recall of %g", target.most, annRecall),
-			Measured: fmt.Sprintf("%.2fx", ratio), Note: fmt.Sprintf("recall@10 %.3f", ours.Recall), Verdict: stat.Fail, Asked: true,
-		}
-		if ratio <= target.most && ours.Recall >= annRecall {
-			bar.Verdict = stat.Pass
-		}
-		bars = append(bars, bar)
 	}
 	return bars
 }
+
+func ratioBar(name string, ratio, most float64) Bar {
+	return Bar{
+		Name: name + ": default against the baseline", Wanted: fmt.Sprintf("≤ %.2fx", most), Measured: fmt.Sprintf("%.2fx", ratio),
+		Verdict: passIf(ratio <= most), Asked: true,
+	}
+}
+
+func passIf(met bool) stat.Verdict {
+	if met {
+		return stat.Pass
+	}
+	return stat.Fail
+}
+
+func (i Installed) buildCPUOfReplica() float64 { return i.BuildCPU / float64(i.Replicas) }
 
 func (i Installed) cells() []string {
 	params := "none"
@@ -63,7 +70,7 @@ func (i Installed) cells() []string {
 		params = i.Params.String()
 	}
 	return []string{
-		i.Installation, fmt.Sprint(i.Points), fmt.Sprint(i.Indexed), orNone("%.0f", i.BuildCPU), yes(i.Filtered), params,
+		i.Installation, fmt.Sprint(i.Points), fmt.Sprint(i.Indexed), orNone("%.0f", i.buildCPUOfReplica()), fmt.Sprintf("%.0f %%", 100*i.Keeps), params,
 		fmt.Sprintf("%.3f", i.Recall), spread(i.ServerCPU, "%.1f"), orNone("%.0f", i.HoldsAt),
 	}
 }
@@ -74,13 +81,18 @@ func (r *Report) writeInstalled(p *page) {
 	}
 	p.line("## Profiles as installed")
 	p.line("")
-	p.line("The vectors are %s. The collections take every setting from their servers, and the filter keeps a tenth.", r.Installed[0].Vectors)
+	p.line("The vectors are %s. The collections take every setting from their servers.", r.Installed[0].Vectors)
+	r.writeObjectives(p)
+	r.writeSearches(p)
+}
+
+func (r *Report) writeSearches(p *page) {
 	var rows [][]string
 	for _, i := range r.Installed {
 		rows = append(rows, i.cells())
 	}
 	p.table([]string{
-		"installation", "points", "in a graph", "CPU s of the build", "filtered", "parameters", "recall@10", "CPU ms a search",
+		"installation", "points", "in a graph", "CPU s to build a replica", "the filter keeps", "parameters", "recall@10", "CPU ms a search",
 		"searches a second under a p95 of 10 ms",
 	}, rows)
 }

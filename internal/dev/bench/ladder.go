@@ -9,6 +9,8 @@ type step struct {
 	Failed   int          `json:"failed"`
 	Latency  stat.Latency `json:"latency"`
 	Holds    bool         `json:"holds"`
+	// Cores are those that each server used, in the phase installed.
+	Cores float64 `json:"cores,omitempty"`
 }
 
 // holds reports whether a rate was kept within a limit for the 95th percentile, in milliseconds. A queue that builds

@@ -15,7 +15,7 @@ type Promise struct {
 	LimitMs float64 `json:"limit_ms"`
 	// PerCall is how many points or searches one call has; rates count those.
 	PerCall int    `json:"per_call"`
-	Steps   []step `json:"steps"` // the first is the promise itself
+	Steps   []step `json:"steps"` // after climb, the first is the promise itself
 	// HoldsAt is the highest rate tried that held; 0 if none did.
 	HoldsAt float64 `json:"holds_at"`
 	Recall  float64 `json:"recall_at_10,omitempty"`

@@ -46,7 +46,7 @@ func (s *session) idle(ctx context.Context, c *words, profile Profile) error {
 		s.note("%d connections need as many open files, and the limit is %d", s.options.IdleConnections, limit)
 	}
 	memory, begin := s.serverMiB(), time.Now()
-	crowd, err := s.openCrowd(ctx)
+	crowd, err := s.openCrowd(ctx, s.server.target, s.options.Connection)
 	defer crowd.close()
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -76,7 +76,7 @@ func (s *session) idle(ctx context.Context, c *words, profile Profile) error {
 type crowd struct{ connections []*grpc.ClientConn }
 
 // openCrowd opens as many as it can; the error is about those it could not open.
-func (s *session) openCrowd(ctx context.Context) (*crowd, error) {
+func (s *session) openCrowd(ctx context.Context, target string, config vector.Config) (*crowd, error) {
 	var lock sync.Mutex
 	held := &crowd{}
 	var errs []error
@@ -84,7 +84,7 @@ func (s *session) openCrowd(ctx context.Context) (*crowd, error) {
 	group.SetLimit(32) // handshakes at a time
 	for range s.options.IdleConnections {
 		group.Go(func() error {
-			connection, err := s.openOne(ctx)
+			connection, err := openOne(ctx, target, config)
 			lock.Lock()
 			defer lock.Unlock()
 			if err != nil {
@@ -102,16 +102,16 @@ func (s *session) openCrowd(ctx context.Context) (*crowd, error) {
 	return held, nil
 }
 
-func (s *session) openOne(ctx context.Context) (*grpc.ClientConn, error) {
+func openOne(ctx context.Context, target string, config vector.Config) (*grpc.ClientConn, error) {
 	security := insecure.NewCredentials()
-	if config := s.options.Connection.TLS; config != nil {
-		security = credentials.NewTLS(config)
+	if config.TLS != nil {
+		security = credentials.NewTLS(config.TLS)
 	}
-	connection, err := grpc.NewClient(s.server.target, grpc.WithTransportCredentials(security), grpc.WithIdleTimeout(0))
+	connection, err := grpc.NewClient(target, grpc.WithTransportCredentials(security), grpc.WithIdleTimeout(0))
 	if err != nil {
 		return nil, err
 	}
-	if err := greet(ctx, connection, s.options.Connection.APIKey); err != nil {
+	if err := greet(ctx, connection, config.APIKey); err != nil {
 		_ = connection.Close()
 		return nil, err
 	}

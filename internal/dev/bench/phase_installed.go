@@ -21,10 +21,13 @@ type Installed struct {
 	Indexed      int    `json:"indexed_vectors"`
 	// BuildCPU is the processor time of all servers from the first write until all replicas are optimized.
 	BuildCPU float64 `json:"build_cpu_seconds"`
+	Replicas int     `json:"replicas"`
 	Filtered bool    `json:"filtered"`
+	// Keeps is the share of the points that the filter keeps.
+	Keeps float64 `json:"keeps"`
 	// Params are those that `vector tune` finds; nil for a search without parameters.
 	Params *vector.SearchParams `json:"params,omitempty"`
-	// ServerCPU is the processor time of all servers for one search, round by round.
+	// ServerCPU is the processor time of all servers and nginx for one search, round by round.
 	ServerCPU stat.Spread `json:"server_cpu_ms"`
 	Promise
 }
@@ -34,7 +37,7 @@ type probe struct {
 	Installed
 	cluster *cluster
 	tuner   *tune.Tuner
-	options []vector.Option
+	params  vector.Option
 	rounds  []float64
 }
 
@@ -79,12 +82,12 @@ func (s *session) installedWith(ctx context.Context, name string, vectors wordve
 		if !slices.Contains(s.options.Installations, i.name) {
 			continue
 		}
-		c := &cluster{}
+		c := &cluster{installation: i}
 		defer c.close()
-		if err := c.start(ctx, s.options, i); err != nil {
+		if err := c.start(ctx, s.options); err != nil {
 			return fmt.Errorf("%s: %w", i.name, err)
 		}
-		own, err := s.prepareProbes(ctx, c, Installed{Installation: i.name, Vectors: name}, vectors)
+		own, err := s.prepareProbes(ctx, c, Installed{Installation: i.name, Replicas: i.replicas, Vectors: name}, vectors)
 		if err != nil {
 			return fmt.Errorf("%s: %w", i.name, err)
 		}
@@ -97,6 +100,13 @@ func (s *session) installedWith(ctx context.Context, name string, vectors wordve
 			}
 		}
 	}
+	if err := s.findRates(ctx, probes, vectors); err != nil {
+		return err
+	}
+	return s.measureObjectives(ctx, probes, vectors)
+}
+
+func (s *session) findRates(ctx context.Context, probes []*probe, vectors wordvectors.Data) error {
 	for _, p := range probes {
 		if err := s.findRate(ctx, p, vectors.Queries); err != nil {
 			return fmt.Errorf("%s: %w", p.Installation, err)
@@ -107,7 +117,7 @@ func (s *session) installedWith(ctx context.Context, name string, vectors wordve
 	return nil
 }
 
-// prepareProbes loads a cluster, and returns its searches: with and without a filter, and with and without parameters.
+// prepareProbes loads a cluster, and returns its searches: without parameters under each filter, and a tuned one.
 func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installed, vectors wordvectors.Data) ([]*probe, error) {
 	before := c.cpu()
 	indexed, err := c.load(ctx, vectors.Base)
@@ -119,32 +129,30 @@ func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installe
 	s.say("%s: %d of %d vectors in a graph, after %.0f s of CPU time", common.Installation, common.Indexed, common.Points, common.BuildCPU)
 
 	var probes []*probe
-	for _, filtered := range []bool{false, true} {
-		var filter vector.Filter
-		if filtered {
-			filter = vector.Where("group").Is(0)
-		}
+	filters := map[float64]vector.Filter{0.1: vector.Where("group").Is(0), 0.01: vector.Where("subgroup").Is(0)}
+	for _, keeps := range []float64{1, 0.1, 0.01} {
+		filter := filters[keeps]
 		tuner, err := tune.New(ctx, c.db, mainCollection, tune.Options{Queries: vectors.Queries.Vectors, Limit: recallAt, Filter: filter})
 		if err != nil {
 			return nil, err
 		}
-		trial, err := tuner.Find(ctx, annRecall)
-		if err != nil {
-			return nil, err
-		}
-		common.Filtered = filtered
-		plain := &probe{Installed: common, cluster: c, tuner: tuner, options: []vector.Option{vector.ServerEF(), filter}}
-		tuned := &probe{Installed: common, cluster: c, tuner: tuner, options: []vector.Option{trial.Params, filter}}
-		tuned.Params = &trial.Params
-		probes = append(probes, plain, tuned)
+		common.Filtered, common.Keeps = keeps < 1, keeps
+		probes = append(probes, &probe{Installed: common, cluster: c, tuner: tuner, params: vector.ServerEF()})
 	}
+	tuned := *probes[0]
+	trial, err := tuned.tuner.Find(ctx, annRecall)
+	if err != nil {
+		return nil, err
+	}
+	tuned.Params, tuned.params = &trial.Params, trial.Params
+	probes = append(probes, &tuned)
 	return probes, nil
 }
 
 // measureRound sends each query once, one after another.
 func (p *probe) measureRound(ctx context.Context) error {
 	before := p.cluster.cpu()
-	measured, err := p.tuner.Measure(ctx, p.options[0]) // the tuner has the filter
+	measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
 	if err != nil {
 		return err
 	}
@@ -153,16 +161,34 @@ func (p *probe) measureRound(ctx context.Context) error {
 	return nil
 }
 
-// findRate finds how many searches a second stay within the limit.
+// findRate doubles the rate of searches without a filter until the servers are overloaded.
 func (s *session) findRate(ctx context.Context, p *probe, queries wordvectors.Set) error {
-	options := append([]vector.Option{vector.Limit(recallAt), vector.WithoutPayload()}, p.options...)
+	if p.Filtered {
+		return nil
+	}
 	search := func(ctx context.Context, i int) error {
-		_, err := p.cluster.collection.Search(ctx, vector.Nearest(queries.Vectors[i%queries.Len()]), options...)
+		nearest := vector.Nearest(queries.Vectors[i%queries.Len()])
+		_, err := p.cluster.collection.Search(ctx, nearest, vector.Limit(recallAt), vector.WithoutPayload(), p.params)
 		return err
 	}
-	return s.climb(ctx, &p.Promise, func(ctx context.Context, rate float64) (step, error) {
-		s.calm(ctx, p.cluster.cpu) // an overloaded server goes on with the searches that were given up
-		done, _, err := s.tryRate(ctx, p.Promise, rate, search)
-		return done, err
-	})
+	for _, rate := range []float64{30, 60, 125, 250, 500, 1000} {
+		done, err := s.meteredRate(ctx, p.cluster, p.Promise, rate, search)
+		if err != nil {
+			return err
+		}
+		p.Steps = append(p.Steps, done)
+		p.HoldsAt = highest(p.Steps)
+		if !holds(done, 20*p.LimitMs) {
+			break
+		}
+	}
+	return nil
+}
+
+func (s *session) meteredRate(ctx context.Context, c *cluster, p Promise, rate float64, do call) (step, error) {
+	s.calm(ctx, c.cpu) // an overloaded server goes on with the calls that were given up
+	cores := c.meter()
+	done, _, err := s.tryRate(ctx, p, rate, do)
+	done.Cores = cores()
+	return done, err
 }

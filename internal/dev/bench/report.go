@@ -21,6 +21,7 @@ type Report struct {
 	Comparisons []Comparison    `json:"comparisons,omitempty"`
 	Profiles    []ProfileReport `json:"profiles,omitempty"`
 	Installed   []Installed     `json:"installed,omitempty"`
+	Objectives  []Objectives    `json:"objectives,omitempty"`
 	Bars        []Bar           `json:"bars"`
 	Notes       []string        `json:"notes,omitempty"`
 }

@@ -101,11 +101,11 @@ func TestATinyRun(t *testing.T) {
 	assert.FileExists(t, filepath.Join(directory, "docs", "benchmark.md"))
 	assert.Greater(t, speedAgainst(t, report, "naive1"), 3.0, "far below the bar, and far above what chance does")
 
-	require.Len(t, report.Installed, 8, "two installations, with and without a filter, with and without parameters")
+	require.Len(t, report.Installed, 8, "two installations, each with a tuned search and three without parameters")
 	for _, i := range report.Installed {
 		assert.Equal(t, 3000, i.Points)
 		assert.Greater(t, i.Recall, 0.9, i.Installation)
-		assert.NotEmpty(t, i.Steps, i.Installation)
+		assert.Equal(t, i.Filtered, len(i.Steps) == 0, i.Installation)
 		assert.Equal(t, report.Machine.ServerCPUKnown, i.ServerCPU.Median > 0, i.Installation)
 	}
 

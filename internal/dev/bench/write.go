@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 )
 
 // Write writes report.json, report.md and the plots into a directory, and returns the files.
@@ -16,7 +17,7 @@ func (r *Report) Write(directory string) (files []string, err error) {
 	w := &writer{directory: directory}
 	content, err := json.MarshalIndent(r, "", "  ")
 	w.write("report.json", append(content, '\n'), err)
-	plots := r.plots()
+	plots := append(r.latencyPlots(), r.plots()...)
 	w.write("report.md", []byte(r.markdown(plots, "")), nil)
 	w.draw(plots)
 	return w.files, errors.Join(w.errs...)
@@ -26,8 +27,42 @@ func (r *Report) Write(directory string) (files []string, err error) {
 const publishedPlots = "benchmark"
 
 // Publish writes benchmark.md into a directory of documents, and its plots into a directory beside it. It deletes
-// plots of an earlier run that this run does not have.
-func (r *Report) Publish(docs string) (files []string, err error) {
+// plots of an earlier run that this run does not have. The phase installed updates performance.md, and alone it
+// leaves benchmark.md as it is.
+func (r *Report) Publish(docs string) ([]string, error) {
+	files, err := r.publishInstalled(docs)
+	onlyInstalled := len(files) > 0 && r.Data.Points == 0
+	if err != nil || onlyInstalled {
+		return files, err
+	}
+	others, err := r.publishBenchmark(docs)
+	return append(files, others...), err
+}
+
+func (r *Report) publishInstalled(docs string) ([]string, error) {
+	const name = "performance.md"
+	text, err := os.ReadFile(filepath.Join(docs, name))
+	if len(r.Objectives) == 0 || errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	text = replaceTable(text, "objectives", r.writeObjectives)
+	text = replaceTable(text, "searches", r.writeSearches)
+	w := &writer{directory: docs}
+	w.write(name, text, err)
+	w.draw(r.latencyPlots())
+	return w.files, errors.Join(w.errs...)
+}
+
+// replaceTable replaces the table that follows the comment with its name.
+func replaceTable(text []byte, name string, write func(*page)) []byte {
+	marker := "<!-- make bench: " + name + " -->"
+	table := &page{}
+	table.line("%s", marker)
+	write(table)
+	return regexp.MustCompile(marker+`\n+(\|.*\n)*\n?`).ReplaceAllLiteral(text, []byte(table.String()))
+}
+
+func (r *Report) publishBenchmark(docs string) (files []string, err error) {
 	beside := filepath.Join(docs, publishedPlots)
 	if err := os.MkdirAll(beside, 0o755); err != nil {
 		return nil, fmt.Errorf("publishing the report: %w", err)

@@ -4,8 +4,11 @@ package profile
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,15 +24,25 @@ const APIKey = "profile"
 
 const configFile = "production.yaml"
 
-// Render returns the server's configuration file for profiles of the clone, such as "prod" and "low-latency". Later
-// profiles win. helm is the path or the name of the program.
-func Render(ctx context.Context, helm string, profiles ...string) (string, error) {
+// Release has the configuration files of a rendered chart.
+type Release struct {
+	Server string
+	// Proxy is empty without the proxy.
+	Proxy string
+}
+
+// ServerName is the name that the proxy of Render expects in the servers' certificate.
+const ServerName = "q-qdrant.default.svc.cluster.local"
+
+// Render renders profiles of the clone, such as "prod" and "low-latency", with an argument of --set. Later profiles win.
+// helm is the path or the name of the program.
+func Render(ctx context.Context, helm, set string, profiles ...string) (Release, error) {
 	root, err := repository.Root()
 	if err != nil {
-		return "", err
+		return Release{}, err
 	}
 	command := exec.CommandContext(ctx, helm, "template", "q", filepath.Join(root, "charts", "qdrant"),
-		"--show-only", "templates/configmap.yaml", "--kubeconfig", os.DevNull, "--set", "shepherd.image.repository=unused")
+		"--namespace", "default", "--kubeconfig", os.DevNull, "--set", "shepherd.image.repository=unused", "--set", set)
 	for _, name := range profiles {
 		command.Args = append(command.Args, "--values", filepath.Join(root, "values", "values-"+name+".yaml"))
 	}
@@ -37,16 +50,26 @@ func Render(ctx context.Context, helm string, profiles ...string) (string, error
 	command.Stderr = &complaint
 	rendered, err := command.Output()
 	if err != nil {
-		return "", fmt.Errorf("rendering the profiles %v with %s (`make tools` builds Helm): %w: %s", profiles, helm, err, &complaint)
+		return Release{}, fmt.Errorf("rendering the profiles %v with %s (`make tools` builds Helm): %w: %s", profiles, helm, err, &complaint)
 	}
-	var configMap struct{ Data map[string]string }
-	if err := yaml.Unmarshal(rendered, &configMap); err != nil {
-		return "", fmt.Errorf("reading the ConfigMap of the profiles %v: %w", profiles, err)
+	return readRelease(rendered)
+}
+
+func readRelease(rendered []byte) (Release, error) {
+	var release Release
+	objects := yaml.NewDecoder(bytes.NewReader(rendered))
+	for {
+		var object struct{ Data map[string]string }
+		err := objects.Decode(&object)
+		if errors.Is(err, io.EOF) && release.Server != "" {
+			return release, nil
+		}
+		if err != nil {
+			return Release{}, fmt.Errorf("looking for %s in the rendered chart: %w", configFile, err)
+		}
+		release.Server = cmp.Or(release.Server, object.Data[configFile])
+		release.Proxy = cmp.Or(release.Proxy, object.Data["nginx.conf"])
 	}
-	if configMap.Data[configFile] == "" {
-		return "", fmt.Errorf("reading the ConfigMap of the profiles %v: it has no %s", profiles, configFile)
-	}
-	return configMap.Data[configFile], nil
 }
 
 // Start runs a cluster below a directory. Each server reads config as it does in a pod; "" leaves it its own defaults.
