@@ -42,7 +42,7 @@ func TestPodsOnOpenShift(t *testing.T) {
 	namespace := namespace(t)
 	enforceRestrictedV2(t, namespace)
 	const image = "shepherd: {image: {repository: example.org/shepherd}}\nauth: {generate: true, existingSecret: null}\n"
-	for _, profiles := range [][]string{{"values-dev.yaml"}, {"values-prod.yaml"}, {"values-prod.yaml", "values-hardened.yaml"}} {
+	for _, profiles := range [][]string{{"values-dev.yaml"}, {"values-prod.yaml"}, chart.DefaultProfiles} {
 		t.Run(profiles[len(profiles)-1], func(t *testing.T) {
 			for _, c := range []struct {
 				files   []string

@@ -85,7 +85,7 @@ func TestThePreflightWritesValuesThatInstall(t *testing.T) {
 	for name, like := range lookalikes {
 		t.Run(name, func(t *testing.T) {
 			plane, client := like.start(t)
-			files := []string{filepath.Join(chart.Root(), "values", "values-prod.yaml"), filepath.Join(chart.Root(), "values", "values-hardened.yaml")}
+			files := chart.Paths(chart.DefaultProfiles...)
 			code, out, _ := runPreflight(t, plane.Kubeconfig, "-n", "default", "-f", strings.Join(files, ","))
 			require.Equal(t, 1, code, out)
 			t.Log(out)

@@ -103,7 +103,9 @@ func (d *deployment) hardenedValues(t *testing.T, own ...string) release.Values 
 	t.Helper()
 	hardened, err := os.ReadFile("../../values/values-hardened.yaml")
 	require.NoError(t, err)
-	base := []string{string(hardened), smallLogs, "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}"}
+	lowLatency, err := os.ReadFile("../../values/values-low-latency.yaml")
+	require.NoError(t, err)
+	base := []string{string(hardened), string(lowLatency), smallLogs, "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}"}
 	return d.values(t, append(base, own...)...)
 }
 

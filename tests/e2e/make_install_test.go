@@ -77,7 +77,7 @@ func TestMakeInstall(t *testing.T) {
 	evidence.OnFailure(t, c, namespace)
 
 	step(t, "the default profiles do not fit kind", func() { refused("make install", "YES=1 does not accept that") })
-	const profiles = "values/values-prod.yaml values/values-hardened.yaml values/values-kind.yaml"
+	const profiles = "values/values-prod.yaml values/values-hardened.yaml values/values-low-latency.yaml values/values-kind.yaml"
 	const install = `make install VALUES="` + profiles + ` $T/kind.yaml"`
 	step(t, "the plugin writes the values that fit", func() {
 		works(`make plugin PLUGIN_DIR="$T"`)

@@ -46,7 +46,7 @@ func startMove(t testing.TB) move {
 	t.Helper()
 	single := qdrantprocess.Options{Single: true, APIKey: fullKey, Env: []string{"QDRANT__SERVICE__READ_ONLY_API_KEY=read"}}
 	m := move{TB: t, source: qdrantprocess.Start(t, 1, single).Servers[0]}
-	m.peers = chart.Render(t, "", chart.Scenario("values-hardened.yaml")).StartServers(t, 3).Servers
+	m.peers = chart.Render(t, "", chart.DefaultInstallation()).StartServers(t, 3).Servers
 	m.from = m.connect(m.source)
 	m.to = m.connect(m.peers[0])
 	return m

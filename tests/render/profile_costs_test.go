@@ -22,10 +22,7 @@ import (
 
 var costValues = flag.String("values", "{}", "values over those of each profile in BenchmarkSteadyWrites")
 
-var (
-	productionFiles = []string{"values-prod.yaml"}
-	lowLatencyFiles = []string{"values-prod.yaml", "values-low-latency.yaml"}
-)
+var productionFiles = []string{"values-prod.yaml"}
 
 // measuredServer has the collection c.
 type measuredServer struct {
@@ -110,12 +107,12 @@ func BenchmarkSteadyWrites(b *testing.B) {
 	}
 }
 
-// BenchmarkLowLatencyRecall searches three shards without parameters.
+// BenchmarkLowLatencyRecall searches one segment without parameters. With 330,000 vectors, it is full.
 func BenchmarkLowLatencyRecall(b *testing.B) {
-	for _, points := range []int{90_000, 360_000} {
+	for _, points := range []int{100_000, 330_000} {
 		b.Run(fmt.Sprint(points), func(b *testing.B) {
 			data := wordvectors.Clustered(points, workload.GraphDimensions)
-			s := startMeasured(b, chart.Render(b, "{}", chart.Over(lowLatencyFiles...)), 4, 3)
+			s := startMeasured(b, chart.Render(b, "{}", chart.DefaultInstallation()), 4, 1)
 			s.loadIndexed(data.Base)
 			recall, err := workload.MeasureRecall(b.Context(), s.db, "c", data.Base, data.Queries.Vectors[:100], workload.Search{})
 			require.NoError(b, err)

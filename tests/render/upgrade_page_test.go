@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -20,7 +21,7 @@ func TestTheDocumentedUpgradeKeepsTheDefaultInstallation(t *testing.T) {
 	named := regexp.MustCompile(`-f qdrant/(values-\S+\.yaml)`).FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, named)
 
-	layers := chart.Layers("values-hardened.yaml")
+	layers := slices.Clone(chart.DefaultProfiles)
 	installed := chart.Render(t, "", chart.Published(), chart.Over(layers...))
 	for _, file := range named {
 		layers = append(layers, file[1])

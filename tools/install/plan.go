@@ -15,7 +15,7 @@ import (
 // valuesFiles returns the files to read. TLS cannot be added later, so a new release gets it unless VALUES says otherwise.
 func valuesFiles(given []string, existing *release) []string {
 	if len(given) == 0 && existing == nil {
-		return []string{"values/values-prod.yaml", "values/values-hardened.yaml"}
+		return []string{"values/values-prod.yaml", "values/values-hardened.yaml", "values/values-low-latency.yaml"}
 	}
 	return given
 }
@@ -198,7 +198,7 @@ func (p plan) text(o options, cluster kubeContext) string {
 		line("values", strings.Join(p.files, " "))
 		line("storage", p.settings.Storage())
 		if missing := p.missingProtections(); missing != "" {
-			line("WARNING", "the release has no "+missing+". VALUES replaces "+strings.Join(valuesFiles(nil, nil), " and ")+", so name them first to keep them")
+			line("WARNING", "the release has no "+missing+". VALUES replaces "+strings.Join(valuesFiles(nil, nil), " ")+", so name them first to keep them")
 		}
 		return text.String()
 	}

@@ -48,7 +48,7 @@ snapshotClasses:
 
 func hardened(t *testing.T, more string) Values {
 	t.Helper()
-	values, err := ReadValues(root+"values/values-prod.yaml", root+"values/values-hardened.yaml")
+	values, err := ReadValues(root+"values/values-prod.yaml", root+"values/values-hardened.yaml", root+"values/values-low-latency.yaml")
 	require.NoError(t, err)
 	return Merge(values, parse[Values](t, more))
 }
