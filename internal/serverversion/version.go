@@ -48,10 +48,10 @@ func (v Minor) Old() bool { return v.Compare(Parse(Oldest)) < 0 }
 // Supported reports whether the version is one of those from Oldest to Newest.
 func (v Minor) Supported() bool { return !v.Old() && v.Compare(Parse(Newest)) <= 0 }
 
-// Next reports whether the version is the minor version after the newest supported one, which a user may allow.
-func (v Minor) Next() bool {
+// Later reports whether the version is a minor version after the newest supported one, which a user may allow.
+func (v Minor) Later() bool {
 	newest := Parse(Newest)
-	return v == Minor{newest.major, newest.minor + 1}
+	return v.major == newest.major && v.minor > newest.minor
 }
 
 // Apart reports whether servers of the two versions must not run in one cluster, or one after the other on the same

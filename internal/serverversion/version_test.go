@@ -28,8 +28,8 @@ func TestSupported(t *testing.T) {
 	after, before := Minor{newest.major, newest.minor + 1}, Minor{oldest.major, oldest.minor - 1}
 	assert.False(t, after.Supported() || after.Old())
 	assert.False(t, before.Supported())
-	assert.True(t, after.Next())
-	assert.False(t, newest.Next() || Minor{after.major, after.minor + 1}.Next())
+	assert.True(t, after.Later())
+	assert.False(t, newest.Later() || Minor{after.major + 1, after.minor}.Later())
 	assert.True(t, before.Old() && Minor{}.Old())
 }
 

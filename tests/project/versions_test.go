@@ -79,7 +79,7 @@ func TestTheNewestPatchIsRecommendedAndRunEveryNight(t *testing.T) {
 	assert.Equal(t, patch[1], tags[1])
 	assert.Contains(t, read(t, "charts/qdrant/Chart.yaml"), `newest-untested-patch: "`+tags[2]+`"`)
 	assert.Contains(t, read(t, "docs/operations/upgrade.md"), "tag: v"+tags[2])
-	assert.True(t, serverversion.Parse(tags[2]).Next(), "%s is not the next minor version", tags[2])
+	assert.True(t, serverversion.Parse(tags[2]).Later(), "%s is not the next minor version", tags[2])
 }
 
 // read returns a file of the repository.

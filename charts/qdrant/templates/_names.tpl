@@ -148,9 +148,14 @@ of a peer never changes. Usage: {{ include "qdrant.headless.domain" (dict "root"
 {{- end }}
 {{- end }}
 
-{{/* The image of the server. */}}
+{{/* The image of the server. It keeps its tag beside a digest, because the next upgrade reads the version from it. */}}
 {{- define "qdrant.image" -}}
-{{- include "qdrant.imageReference" (dict "root" . "image" .Values.image "tag" (printf "v%s-unprivileged" .Chart.AppVersion)) }}
+{{- $image := deepCopy .Values.image }}
+{{- if and $image.tag $image.digest }}
+{{- $_ := set $image "tag" (printf "%s@%s" (splitList "@" $image.tag | first) $image.digest) }}
+{{- $_ := unset $image "digest" }}
+{{- end }}
+{{- include "qdrant.imageReference" (dict "root" . "image" $image "tag" (printf "v%s-unprivileged" .Chart.AppVersion)) }}
 {{- end }}
 
 {{/*
@@ -183,11 +188,13 @@ tag, or a tag that does not begin with a version.
 {{- end }}
 {{- end }}
 
-{{/* The minor version of this release's server, such as 1.20, if it is the one after the newest supported one. */}}
+{{/* The minor version of this release's server, such as 1.20, if it is later than the newest supported one. */}}
 {{- define "qdrant.untestedMinor" -}}
 {{- $newest := semver .Chart.AppVersion }}
-{{- $next := printf "%d.%d" $newest.Major (add1 $newest.Minor) }}
-{{- if include "qdrant.serverVersion" . | hasPrefix (print $next ".") }}{{ $next }}{{ end }}
+{{- with include "qdrant.serverVersion" . }}
+{{- $own := semver . }}
+{{- if and (eq $own.Major $newest.Major) (gt $own.Minor $newest.Minor) }}{{ $own.Major }}.{{ $own.Minor }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{/*

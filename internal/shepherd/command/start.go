@@ -21,7 +21,7 @@ func (o *startOptions) addFlags(f *flags) {
 	f.restrict("p2p-scheme", "http", "https")
 	f.BoolVar(&o.clustered, "cluster", true, "the servers run as a cluster")
 	f.StringVar(&o.config.Server, "server-version", "", "version of the server, such as 1.19.0; an empty or unknown version is not checked")
-	f.StringVar(&o.config.AllowUntestedMinor, "allow-untested-minor", "", "the minor version after the newest supported one, if the server may have it")
+	f.StringVar(&o.config.AllowUntestedMinor, "allow-untested-minor", "", "a later minor version than the supported ones, which the server may have")
 	f.BoolVar(&o.config.AllowUnclusteredData, "allow-unclustered-data", false,
 		"start on collections that were created without cluster mode, although Qdrant can erase them later")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "the server's data directory")

@@ -31,7 +31,7 @@ type Options struct {
 	Single bool
 	// Server is the version of the server, such as 1.19.0; any other text means that it is unknown.
 	Server string
-	// AllowUntestedMinor lets the server start if it names the minor version after the newest supported one.
+	// AllowUntestedMinor lets the server start with that minor version, which is later than the supported ones.
 	AllowUntestedMinor string
 	// AllowUnclusteredData lets the server start on collections that were created without cluster mode.
 	AllowUnclusteredData bool

@@ -40,9 +40,9 @@ func wrongVersion(f Facts) string {
 // unsupported returns why shepherd does not run a version, or "".
 func unsupported(server, allowed serverversion.Minor) string {
 	switch {
-	case server.Supported(), server.Next() && server == allowed:
+	case server.Supported(), server.Later() && server == allowed:
 		return ""
-	case server.Next():
+	case server.Later():
 		return fmt.Sprintf("this version of shepherd does not support Qdrant %s: "+
 			"to run it untested, set image.allowUntestedMinor=%[1]s", server)
 	}

@@ -44,7 +44,8 @@ func TestVersions(t *testing.T) {
 		{name: "another patch", server: "1.19.2", others: "1.19.0"},
 		{name: "the next minor version is allowed", server: "1.20.0", others: "1.19.2", allow: "1.20"},
 		{name: "and must not skip one", server: "1.20.0", others: "1.18.3", allow: "1.20", why: "latest patch of 1.19 first"},
-		{name: "the one after it cannot be allowed", server: "1.21.0", others: "1.20.0", allow: "1.21", why: "does not support Qdrant 1.21"},
+		{name: "any later one can be allowed", server: "1.21.0", others: "1.20.0", allow: "1.21"},
+		{name: "but only that one", server: "1.21.0", others: "1.20.0", allow: "1.22", why: "does not support Qdrant 1.21"},
 	} {
 		if serverversion.Oldest != "1.18" || serverversion.Parse(serverversion.Newest).String() != "1.19" {
 			t.Fatal("the table is about 1.18 and 1.19: write it for the versions that are supported now")

@@ -96,7 +96,7 @@ func findings(result Result, texts ...string) []Finding {
 
 // untested says how to run a version that is newer than the supported ones.
 func untested(to serverversion.Minor) string {
-	if to.Next() {
+	if to.Later() {
 		return fmt.Sprintf("shepherd is not tested with Qdrant %s: try it with shepherd check --features, "+
 			"and set image.allowUntestedMinor=%[1]s", to)
 	}

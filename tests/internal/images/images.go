@@ -45,7 +45,7 @@ func QdrantValues() string {
 	}
 	colon := strings.LastIndex(image, ":")
 	repository, tag := image[:colon], image[colon+1:]
-	if minor := serverversion.Parse(tag); minor.Next() {
+	if minor := serverversion.Parse(tag); minor.Later() {
 		return fmt.Sprintf("image: {repository: %q, tag: %q, allowUntestedMinor: %q}", repository, tag, minor)
 	}
 	return fmt.Sprintf("image: {repository: %q, tag: %q}", repository, tag)
