@@ -40,6 +40,8 @@ services:
       - QDRANT__SERVICE__API_KEY=${QDRANT_API_KEY-not set}
       - QDRANT__SERVICE__ALT_API_KEY=${QDRANT_ALT_API_KEY:-}
       - QDRANT__SERVICE__READ_ONLY_API_KEY=${QDRANT_READ_ONLY_API_KEY:-}
+      # With CORS, any web page in your browser could read and delete the collections of a server without a key.
+      - QDRANT__SERVICE__ENABLE_CORS=${QDRANT_CORS:-false}
 
       # Defaults of new collections. Qdrant stores them with a collection when it is created, so a change here does not
       # affect existing collections.
