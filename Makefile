@@ -364,7 +364,7 @@ fuzz: ## Run each fuzz target for FUZZTIME.
 images: preflight-docker ## Pull the images for the compose and e2e suites, or for those of SUITE. Needs Docker.
 	scripts/images.sh $(or $(asked),--compose all)
 
-programs: ## Install the missing programs of the tests of backups and of the proxy into bin/. Needs micromamba or conda, and npm for Azurite (SHORT=1 leaves it and the browser out).
+programs: ## Install the missing programs of the tests into bin/. Needs micromamba or conda, and npm for Azurite (SHORT=1 leaves out those of the slow tests).
 	SHORT=$(SHORT) scripts/programs.sh $(BIN)
 
 qdrant-binary: preflight-linux preflight-docker ## Copy the server from its image to bin/qdrant, for QDRANT_BIN. Needs Docker.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # programs.sh DIRECTORY installs the programs that the tests of backups and of the proxy run, unless they are on PATH.
 # They come from conda-forge, and Azurite from npm. programs.sh DIRECTORY NAME=VERSION… installs those instead.
-# Their files are in TOOLS_CACHE if that is set. SHORT=1 leaves out Azurite and the browser, which only slow tests use.
+# Their files are in TOOLS_CACHE if that is set. SHORT=1 leaves out those that only slow tests use.
 set -euo pipefail
 directory=${1:?usage: programs.sh DIRECTORY}
 mkdir -p "$directory"
@@ -16,6 +16,9 @@ else
   [ "$(jq . 2>/dev/null <<<9007199254740993)" = 9007199254740993 ] || programs+=" jq" packages+=" jq>=1.7" # older ones round numbers
 fi
 if [ $# = 1 ] && [ -z "${SHORT:-}" ]; then
+  "$(dirname "$0")/clients.sh" "$directory" "$cache" || echo "the tests with Qdrant's own clients will be skipped" >&2
+  command -v traefik >/dev/null || programs+=" traefik" packages+=" traefik>=3.4"
+  command -v prometheus >/dev/null || programs+=" prometheus" packages+=" prometheus"
   command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
   if command -v npm >/dev/null && ! command -v azurite-blob >/dev/null; then
     # Later versions need a newer Node.js than 20. Only slow tests use it, so the other programs do not depend on it.

@@ -61,12 +61,12 @@ image:
   # -- Repository, including the registry.
   # @pattern: ^[^\s]+$
   repository: docker.io/qdrant/qdrant
-  # -- Tag. The pods never run as root, so the default is the unprivileged variant.
+  # -- Tag, or `tag@digest`. The pods never run as root, so the default is the unprivileged variant.
   # @type: string|null
-  # @pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9_.]{0,127}$
+  # @pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9_.]{0,127}(@sha256:[0-9a-f]{64})?$
   # @default: v<appVersion>-unprivileged
   tag: null
-  # -- The minor version after the newest supported one, such as "1.20", to let `tag` have it.
+  # -- Any later minor version than the supported ones, such as "1.20", to let `tag` have that one.
   # No suite has run it. Shepherd checks its features with the server, and stops those that fail
   # (docs/operations/upgrade.md).
   # @type: string|null
@@ -1231,8 +1231,12 @@ ingress:
   # -- Annotations. Raise the controller's limit on bodies for uploads: `nginx.ingress.kubernetes.io/proxy-body-size: 32m`.
   # @type: annotations
   annotations: {}
-  # -- Hosts: `- host: q.example.org`, `paths: [{path: /, pathType: Prefix, port: http}]`. `port` is http or grpc.
-  # `serviceName` selects a Service other than that of this release.
+  # -- With these annotations, the Ingress gets a Service of its own, `<fullname>-rest`. Traefik reads the protocol of the
+  # backend there (docs/connect.md).
+  # @type: annotations
+  serviceAnnotations: {}
+  # -- Hosts: `- host: q.example.org`, `paths: [{path: /, pathType: Prefix, port: http}]`. `port` is http or grpc,
+  # or 6333 or 6334. `serviceName` selects a Service other than that of this release.
   # @type: []object
   hosts: []
   # -- TLS: `- secretName: …`, `hosts: […]`.
@@ -1249,6 +1253,9 @@ ingress:
     # -- Annotations, such as `nginx.ingress.kubernetes.io/backend-protocol: GRPC` (with TLS behind it, `GRPCS`).
     # @type: annotations
     annotations: {}
+    # -- As `ingress.serviceAnnotations`, for the Service `<fullname>-grpc`.
+    # @type: annotations
+    serviceAnnotations: {}
     # -- Hosts, as in `ingress.hosts`. The default `port` is grpc.
     # @type: []object
     hosts: []
@@ -1271,6 +1278,9 @@ gateway:
     # -- Annotations.
     # @type: annotations
     annotations: {}
+    # -- Timeouts of the rule, such as `{request: 1h}`. Some gateways end a request after 15 seconds by default.
+    # @type: strings
+    timeouts: {}
   # -- gRPC API.
   grpcRoute:
     # -- Create the GRPCRoute.
@@ -1291,9 +1301,9 @@ gateway:
     enabled: false
     # -- ConfigMap with the CA in its entry `ca.crt`.
     # @type: name|null
-    # @default: shepherd's `<fullname>-trust`; for the proxy, the system's CAs
+    # @default: shepherd's `<fullname>-trust`; with `proxy.tls.existingSecret`, the system's CAs
     caConfigMap: null
-    # -- Name that the backend's certificate must have. The proxy needs it.
+    # -- Name that the backend's certificate must have. It is required with `proxy.tls.existingSecret`.
     # @type: name|null
     # @default: that of the Service
     hostname: null

@@ -16,15 +16,13 @@ import (
 func TestPythonClient(t *testing.T) {
 	t.Parallel()
 	slowtest.Skip(t)
-	if exec.CommandContext(t.Context(), "python3", "-c", "import qdrant_client").Run() != nil {
-		t.Skip("SKIP: python3 has no module qdrant_client; pip install qdrant-client")
-	}
+	requireProgram(t, "qdrant-python")
 	server := serve(t)
 	for scene, values := range map[string]string{"upload": "limits: {requestsPerSecond: 2, burst: 4}", "loop": ""} {
 		for _, protocol := range []string{"rest", "grpc"} {
 			n, name := start(t, server, values), scene+"-"+protocol
 			call(t, http.DefaultClient, "PUT", server.URL()+"/collections/"+name, strings.NewReader(`{"vectors": {"size": 1, "distance": "Dot"}}`), "Content-Type", "application/json")
-			output, err := exec.CommandContext(t.Context(), "python3", "testdata/client.py", n.REST, n.GRPC, key, name).CombinedOutput()
+			output, err := exec.CommandContext(t.Context(), "qdrant-python", "testdata/client.py", n.REST, n.GRPC, key, name).CombinedOutput()
 			require.NoError(t, err, "%s: %s", name, output)
 			assert.Contains(t, call(t, http.DefaultClient, "GET", server.URL()+"/collections/"+name, nil).Text, `"points_count":1280`, name)
 		}

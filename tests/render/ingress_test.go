@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -99,4 +100,41 @@ func TestARouteToABackendWithTLS(t *testing.T) {
 	assert.True(t, o.Has("BackendTLSPolicy", "q-qdrant"))
 	assert.NotContains(t, o.Notes, "BackendTLSPolicy")
 	assert.False(t, chart.Render(t, `{proxy: {enabled: true}, gateway: {backendTLSPolicy: {enabled: true}}}`, route).Has("BackendTLSPolicy", "q-qdrant"), "this proxy has no TLS")
+}
+
+func TestThePortNumbersOfTheOfficialChart(t *testing.T) {
+	t.Parallel()
+	for path, want := range map[string]networkingv1.ServiceBackendPort{
+		"servicePort: 6333": {Name: "http"}, "servicePort: 6334": {Name: "grpc"}, "port: 6334": {Name: "grpc"},
+		"serviceName: other, servicePort: 80": {Number: 80},
+	} {
+		o := chart.Render(t, `{auth: {existingSecret: k}, ingress: {enabled: true, hosts: [{host: a, paths: [{`+path+`}]}]}}`)
+		assert.Equal(t, want, o.Ingress(t, chart.Fullname).Spec.Rules[0].HTTP.Paths[0].Backend.Service.Port, path)
+	}
+}
+
+func TestTheWaysIntoTheDefaultInstallation(t *testing.T) {
+	t.Parallel()
+	notes := chart.Render(t, `ingress: {enabled: true, hosts: [{host: a}]}`, chart.DefaultInstallation()).Notes
+	for _, want := range []string{"admits no Ingress controller", "would send plain text", "get configmap q-qdrant-trust", "service/q-qdrant-proxy 6333"} {
+		assert.Contains(t, notes, want)
+	}
+	assert.NotContains(t, notes, "q-qdrant-clients")
+
+	const route = `gateway: {backendTLSPolicy: {enabled: true}, httpRoute: {enabled: true, parentRefs: [{name: g}], timeouts: {request: 1h}}}`
+	o := chart.Render(t, route, chart.DefaultInstallation())
+	assert.EqualValues(t, "1h", *o.HTTPRoute(t, chart.Fullname).Spec.Rules[0].Timeouts.Request)
+	validation := named[*gatewayv1.BackendTLSPolicy](t, o, chart.Fullname).Spec.Validation
+	assert.Equal(t, []gatewayv1.LocalObjectReference{{Kind: "ConfigMap", Name: "q-qdrant-trust"}}, validation.CACertificateRefs)
+}
+
+func TestCertManagerGetsAddressesAsAddresses(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, `tls: {mode: strict, issuer: certManager, certManager: {issuerName: ca}, extraNames: [192.0.2.7, "2001:db8::7"]}`)
+	certificate := named[*unstructured.Unstructured](t, o, chart.Fullname).Object
+	addresses, _ := chart.At(certificate, "spec.ipAddresses")
+	assert.Equal(t, []any{"192.0.2.7", "2001:db8::7"}, addresses)
+	names, _ := chart.At(certificate, "spec.dnsNames")
+	assert.NotContains(t, names, "192.0.2.7")
+	assert.NotContains(t, names, "localhost")
 }

@@ -145,7 +145,7 @@ http {
         server {{ $upstream }}:6333 max_fails=0;
         keepalive 32;
         keepalive_time 5m; # new servers get their share
-        keepalive_timeout 4s; # the server closes idle connections after 5 seconds
+        keepalive_timeout 4s; # without shepherd, the server closes idle connections after 5 seconds
     }
     upstream grpc {
         server {{ $upstream }}:6334 max_fails=0;

@@ -91,6 +91,11 @@ win over the on_disk of a client's request, which nearly all clients still send.
 {{- define "qdrant.config.declared" -}}
 {{- $v := .Values -}}
 {{- $tls := eq $v.tls.mode "strict" -}}
+{{- /*
+A request fails if the server closes an idle connection just then, so it keeps them longer than clients do. Without shepherd's
+SIGINT, such a connection would delay each stop by 30 seconds.
+*/ -}}
+{{- $keepAlive := $v.shepherd.enabled | ternary 120 nil -}}
 {{- $ipv6 := include "qdrant.listensOnIPv6" . | empty | not -}}
 {{- $keeper := include "qdrant.quotas.keeper" . -}}
 {{- $quotas := eq $keeper "server" | ternary $v.quotas dict -}}
@@ -109,6 +114,7 @@ win over the on_disk of a client's request, which nearly all clients still send.
   (list "service.metrics_prefix" ($v.metrics.prefix | default nil))
   (list "service.max_request_size_mb" $v.server.maxRequestSizeMb)
   (list "service.max_workers" $v.server.maxWorkers)
+  (list "service.http_keep_alive_timeout_sec" $keepAlive)
   (list "service.enable_cors" $v.server.cors)
   (list "service.enable_static_content" $v.server.dashboard)
   (list "service.slow_query_secs" $v.server.slowQuerySecs)

@@ -82,6 +82,11 @@ podAntiAffinity:
 {{- if .Values.proxy.enabled | ternary (include "qdrant.proxy.tls.secretName" .) (eq .Values.tls.mode "strict") }}true{{ end }}
 {{- end }}
 
+{{/* Not empty if the entrance has another certificate than that of the servers. */}}
+{{- define "qdrant.entrance.ownCertificate" -}}
+{{- if and .Values.proxy.enabled .Values.proxy.tls.existingSecret }}true{{ end }}
+{{- end }}
+
 {{/* The Service that an Ingress and routes use. */}}
 {{- define "qdrant.entrance.name" -}}
 {{- include (.Values.proxy.enabled | ternary "qdrant.proxy.name" "qdrant.fullname") . }}

@@ -58,4 +58,7 @@ spec:
     - backendRefs:
         - name: {{ include "qdrant.entrance.name" .root | quote }}
           port: {{ .port }}
+      {{- with .route.timeouts }}
+      timeouts: {{ toJson . }}
+      {{- end }}
 {{- end }}

@@ -45,7 +45,7 @@
 {{- $wrong = append $wrong "ingress.grpc.hosts: an Ingress without hosts routes no requests; add a host, such as {host: grpc.example.org}" -}}
 {{- end -}}
 {{- if and $v.gateway.backendTLSPolicy.enabled (include "qdrant.entrance.tls" .) -}}
-{{- if and $v.proxy.enabled (not $v.gateway.backendTLSPolicy.hostname) -}}
+{{- if and (include "qdrant.entrance.ownCertificate" .) (not $v.gateway.backendTLSPolicy.hostname) -}}
 {{- $wrong = append $wrong "gateway.backendTLSPolicy.hostname: the gateway checks the certificate of the proxy; set it to a name in proxy.tls.existingSecret" -}}
 {{- else if not (or $v.proxy.enabled $v.shepherd.enabled $v.gateway.backendTLSPolicy.caConfigMap) -}}
 {{- $wrong = append $wrong "gateway.backendTLSPolicy.caConfigMap: without shepherd, no ConfigMap has the CA; set it to one with the entry ca.crt" -}}

@@ -14,6 +14,7 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 {{- with include "qdrant.raisedMaxTimeout" . }}
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
+{{- include "qdrant.warnings.entrance" . }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
 the network policy keeps the servers from the bucket of snapshots_storage. Allow it in networkPolicy.extraEgress.
@@ -33,6 +34,24 @@ the {{ .command }} Job has no identity in Azure. Add azure.workload.identity/cli
 {{- $limit := $v.resources.limits.memory }}
 {{- if and $limit (or (not $before) (lt (include "qdrant.amount" $limit | float64) (include "qdrant.amount" $before | float64))) }}
 resources.limits.memory is {{ $limit }}, and the running pods have {{ $before | default "no limit" }}. Raise it if their data needs more.
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Lines about an Ingress or a route that cannot reach its backend. */}}
+{{- define "qdrant.warnings.entrance" -}}
+{{- $v := .Values -}}
+{{- $routed := or $v.ingress.enabled $v.ingress.grpc.enabled $v.gateway.httpRoute.enabled $v.gateway.grpcRoute.enabled }}
+{{- $admitsOthers := regexMatch `"(namespaceSelector|ipBlock)"` (toJson $v.networkPolicy.clients) }}
+{{- if and $routed $v.networkPolicy.enabled (not $admitsOthers) }}
+networkPolicy.clients admits no Ingress controller or gateway of another namespace. Add it, and repeat the entries above (docs/connect.md).
+{{- end }}
+{{- /* The annotations with which the common controllers use TLS to a backend. */}}
+{{- $encrypts := `(?i)"(https|grpcs|reencrypt|passthrough)"|ssl-passthrough|server-ssl|ssl-services|upstream-protocol|app-protocols` }}
+{{- range $name, $ingress := dict "ingress" $v.ingress "ingress.grpc" $v.ingress.grpc }}
+{{- $ofService := $ingress.serviceAnnotations | default ($v.proxy.enabled | ternary dict $v.service.annotations) }}
+{{- if and $ingress.enabled (include "qdrant.entrance.tls" $) (not (list $ingress.annotations $ofService | toJson | regexMatch $encrypts)) }}
+the Ingress would send plain text to a backend that accepts only TLS. Set {{ $name }}.serviceAnnotations or {{ $name }}.annotations (docs/connect.md).
 {{- end }}
 {{- end }}
 {{- end }}

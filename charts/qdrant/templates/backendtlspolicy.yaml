@@ -10,7 +10,7 @@ spec:
     - {group: "", kind: Service, name: {{ include "qdrant.entrance.name" $ | quote }}}
   validation:
     hostname: {{ .hostname | default (include "qdrant.service.domain" (dict "root" $ "service" (include "qdrant.fullname" $))) | quote }}
-    {{- if or .caConfigMap (not $.Values.proxy.enabled) }}
+    {{- if or .caConfigMap (and $.Values.shepherd.enabled (not (include "qdrant.entrance.ownCertificate" $))) }}
     caCertificateRefs:
       - {group: "", kind: ConfigMap, name: {{ .caConfigMap | default (include "qdrant.tls.trustName" $) | quote }}}
     {{- else }}

@@ -61,6 +61,7 @@ var kinds = map[metav1.TypeMeta]func() metav1.Object{
 	{APIVersion: "networking.istio.io/v1", Kind: "DestinationRule"}:         func() metav1.Object { return &unstructured.Unstructured{} },
 	{APIVersion: "snapshot.storage.k8s.io/v1", Kind: "VolumeSnapshotClass"}: func() metav1.Object { return &unstructured.Unstructured{} },
 	{APIVersion: "cert-manager.io/v1", Kind: "Certificate"}:                 func() metav1.Object { return &unstructured.Unstructured{} },
+	{APIVersion: "traefik.io/v1alpha1", Kind: "ServersTransport"}:           func() metav1.Object { return &unstructured.Unstructured{} }, // in extraObjects
 	{APIVersion: "gateway.networking.k8s.io/v1", Kind: "GRPCRoute"}:         func() metav1.Object { return &gatewayv1.GRPCRoute{} },
 }
 

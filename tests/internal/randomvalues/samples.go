@@ -35,6 +35,7 @@ var samples = parse(map[string][]string{
 	"ingress.grpc.tls":                         {`[]`},
 	"ingress.tls":                              {`[]`, `[{secretName: a, hosts: [a.example.org]}]`},
 	"gateway.httpRoute.parentRefs":             {`[{name: g, sectionName: rest}]`},
+	"gateway.httpRoute.timeouts":               {`{}`, `{request: 1h}`},
 	"gateway.grpcRoute.parentRefs":             {`[{name: g, sectionName: grpc}]`, `[{name: g, namespace: gateways}]`},
 	"metrics.serviceMonitor.tlsConfig":         {`{}`, `{insecureSkipVerify: true}`},
 	"metrics.serviceMonitor.relabelings":       {`[]`, `[{action: labeldrop, regex: a}]`},

@@ -1,0 +1,99 @@
+package proxy
+
+import (
+	"bufio"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/manual"
+)
+
+const connectPage = "connect.md"
+
+func requireProgram(t *testing.T, name string) {
+	t.Helper()
+	if _, err := exec.LookPath(name); err != nil {
+		t.Skipf("SKIP: %s is not on the PATH; `make programs` installs it into bin/", name)
+	}
+}
+
+// TestTheProgramsOfThePage runs them as behind a port-forward. Only the ports are replaced.
+func TestTheProgramsOfThePage(t *testing.T) {
+	t.Parallel()
+	slowtest.Skip(t)
+	i := install(t, "")
+	ca := filepath.Join(i.Directory, "ca.crt")
+	ports := strings.NewReplacer("6333", strings.Split(i.REST, ":")[1], "6334", strings.Split(i.GRPC, ":")[1])
+	for _, heading := range []string{"Python", "Python over gRPC", "LangChain", "JavaScript", "Go", "curl"} {
+		t.Run(heading, func(t *testing.T) {
+			require.NoError(t, send(t.Context(), i.restClient(t), "DELETE", "https://"+i.REST+"/collections/notes", ""))
+			block := manual.Under(t, connectPage, heading)
+			command := interpret(t, block.Language, ports.Replace(block.Text))
+			command.Env = append(os.Environ(), "QDRANT_HOST=localhost", "QDRANT_API_KEY="+profile.APIKey, "QDRANT_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
+			output, err := command.CombinedOutput()
+			require.NoError(t, err, "%s", output)
+			assert.Regexp(t, `^hello\n$|"text":"hello"`, string(output), "and no warning")
+		})
+	}
+}
+
+func interpret(t *testing.T, language, program string) *exec.Cmd {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "main."+language)
+	require.NoError(t, os.WriteFile(file, []byte(program), 0o600))
+	words := map[string][]string{
+		"python": {"qdrant-python", file}, "javascript": {"qdrant-node", "--input-type=module"}, "go": {"go", "run", file}, "bash": {"bash", "-e", file},
+	}[language]
+	requireProgram(t, words[0])
+	command := exec.CommandContext(t.Context(), words[0], words[1:]...)
+	command.Stdin = strings.NewReader(program)
+	return command
+}
+
+func TestThePodOfThePageFitsTheDefaultInstallation(t *testing.T) {
+	t.Parallel()
+	var pod corev1.Pod
+	require.NoError(t, yaml.UnmarshalStrict([]byte(manual.Under(t, connectPage, "A pod").Text), &pod))
+	o := chart.Render(t, "", chart.DefaultInstallation())
+	env := pod.Spec.Containers[0].Env
+	assert.True(t, o.Has("Service", env[0].Value))
+	assert.Contains(t, o.Notes, "get secret "+env[len(env)-1].ValueFrom.SecretKeyRef.Name+" ")
+	assert.Contains(t, o.Notes, "get configmap "+pod.Spec.Volumes[0].ConfigMap.Name+" ")
+	byLabel := networkingv1.NetworkPolicyPeer{PodSelector: &metav1.LabelSelector{MatchLabels: pod.Labels}}
+	assert.Contains(t, o.NetworkPolicy(t, "q-qdrant-proxy").Spec.Ingress[0].From, byLabel)
+}
+
+// The JavaScript client uses a connection again after up to ten seconds.
+func TestTheServerKeepsAnIdleConnection(t *testing.T) {
+	t.Parallel()
+	slowtest.Skip(t)
+	i := install(t, "")
+	connection, err := (&tls.Dialer{Config: i.trust}).DialContext(t.Context(), "tcp", i.server.REST)
+	require.NoError(t, err)
+	defer func() { _ = connection.Close() }()
+	for _, idle := range []time.Duration{0, 11 * time.Second} {
+		<-time.After(idle)
+		_, err := fmt.Fprint(connection, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+		require.NoError(t, err)
+		response, err := http.ReadResponse(bufio.NewReader(connection), nil)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+	}
+}
