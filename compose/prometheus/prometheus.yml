@@ -12,3 +12,5 @@ scrape_configs:
     scrape_timeout: 10s
     static_configs:
       - targets: ["qdrant:6336"]
+        # Legends and alerts name a server by this label.
+        labels: {pod: qdrant}

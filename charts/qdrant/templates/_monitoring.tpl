@@ -70,10 +70,14 @@ scrapeTimeout: {{ .scrapeTimeout }}
 relabelings:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with .metricRelabelings }}
 metricRelabelings:
+  {{- with .metricRelabelings }}
   {{- toYaml . | nindent 2 }}
-{{- end }}
+  {{- end }}
+  {{- /* The operator gives each target these labels, so Prometheus renames those of a metric. Queries may use either name. */}}
+  {{- range list "endpoint" "pod" }}
+  - {action: replace, sourceLabels: [exported_{{ . }}], regex: (.+), targetLabel: {{ . }}}
+  {{- end }}
 {{- end }}
 {{- end }}
 
