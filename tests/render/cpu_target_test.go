@@ -1,6 +1,7 @@
 package render
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -23,5 +24,20 @@ func TestTheCPUTargetOfProductionStaysWithinReach(t *testing.T) {
 		`{resources: {requests: {cpu: "4"}}, autoscaling: {targetCPUUtilizationPercentage: 95}}`: 95,
 	} {
 		assert.Equal(t, want, cpuTarget(t, chart.Render(t, values, chart.Over(productionFiles...))), values)
+	}
+}
+
+func TestTheNotesWarnOfACPUTargetThatCannotWork(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]struct{ outOfReach, exceeded bool }{
+		`{}`: {},
+		`resources: {requests: {cpu: 4}, limits: {cpu: null}}`:                                 {outOfReach: true, exceeded: true},
+		`resources: {limits: {cpu: 8}}`:                                                        {exceeded: true},
+		`{resources: {limits: {cpu: 8}}, performance: {optimizerCpuBudget: 2}}`:                {},
+		`{resources: {requests: {cpu: 4}}, autoscaling: {targetCPUUtilizationPercentage: 95}}`: {outOfReach: true},
+	} {
+		notes := chart.Render(t, values, chart.Over(productionFiles...)).Notes
+		assert.Equal(t, want.outOfReach, strings.Contains(notes, "adds pods only above"), values)
+		assert.Equal(t, want.exceeded, strings.Contains(notes, "an index build can exceed"), values)
 	}
 }

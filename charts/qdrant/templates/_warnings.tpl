@@ -15,6 +15,7 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
 {{- include "qdrant.warnings.entrance" . }}
+{{- include "qdrant.warnings.cpuTarget" . }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
 the network policy keeps the servers from the bucket of snapshots_storage. Allow it in networkPolicy.extraEgress.
@@ -52,6 +53,29 @@ networkPolicy.clients admits no Ingress controller or gateway of another namespa
 {{- $ofService := $ingress.serviceAnnotations | default ($v.proxy.enabled | ternary dict $v.service.annotations) }}
 {{- if and $ingress.enabled (include "qdrant.entrance.tls" $) (not (list $ingress.annotations $ofService | toJson | regexMatch $encrypts)) }}
 the Ingress would send plain text to a backend that accepts only TLS. Set {{ $name }}.serviceAnnotations or {{ $name }}.annotations (docs/connect.md).
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Lines about a CPU target with which the HorizontalPodAutoscaler never adds a pod, or adds one for each index build. */}}
+{{- define "qdrant.warnings.cpuTarget" -}}
+{{- $v := .Values -}}
+{{- with and $v.autoscaling.enabled (include "qdrant.autoscaling.cpuTarget" .) }}
+{{- $limit := include "qdrant.millicores" ($v.resources.limits).cpu | int }}
+{{- $request := include "qdrant.millicores" ($v.resources.requests).cpu | int | default $limit }}
+{{- /* The autoscaler acts from a tenth above its target. */}}
+{{- $grows := div (mul $request (int .) 11) 1000 }}
+{{- if and $limit (ge $grows $limit) }}
+the HorizontalPodAutoscaler adds pods only above {{ $grows }}m of CPU, which the limit does not allow. Lower autoscaling.targetCPUUtilizationPercentage.
+{{- else if and (not $limit) (gt (int .) 100) }}
+the HorizontalPodAutoscaler adds pods only above {{ $grows }}m of CPU, which a node may not have free. Set resources.limits.cpu, or lower the target.
+{{- end }}
+{{- /* A negative budget leaves so many cores free, and the server's default about one. */}}
+{{- $budget := int $v.performance.optimizerCpuBudget | default (gt $limit 2000 | ternary -1 0) | mul 1000 }}
+{{- $build := gt $budget 0 | ternary $budget (add $limit $budget | max 1000) }}
+{{- $unbounded := and (not $limit) (le $budget 0) }}
+{{- if or $unbounded (gt (min $build ($limit | default $build)) $grows) }}
+an index build can exceed the {{ $grows }}m of CPU above which the HorizontalPodAutoscaler adds pods. Set performance.optimizerCpuBudget to fewer cores, or raise the target.
 {{- end }}
 {{- end }}
 {{- end }}

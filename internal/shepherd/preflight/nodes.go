@@ -209,6 +209,21 @@ func fittedCPUTarget(s Settings, all []host, smaller amount) (percent int64, cha
 	return percent, percent != target
 }
 
+// checkCPUTarget reports a target of the HorizontalPodAutoscaler that needs more cores than a node has. The chart itself
+// lowers one beyond the limit.
+func checkCPUTarget(s Settings, c Cluster) *Finding {
+	all, peer := hosts(s, c), amountOf(s.Resources.Requests)
+	grows := amount{cpu: peer.cpu * s.Autoscaling.TargetCPUUtilizationPercentage * 11 / 1000} // a tenth above the target
+	tooSmall := slices.ContainsFunc(all, func(h host) bool { return h.room(peer) > 0 && h.size.cpu <= grows.cpu })
+	beyondLimit := !s.Resources.Limits.Cpu().IsZero() && amountOf(s.Resources.Limits).cpu <= grows.cpu
+	target, changed := fittedCPUTarget(s, all, peer)
+	if !tooSmall || beyondLimit || !changed {
+		return nil
+	}
+	return finding(Warning, "the HorizontalPodAutoscaler adds pods only above %s CPU, which a node does not have", grows.cpuText()).
+		set("autoscaling.targetCPUUtilizationPercentage", target)
+}
+
 // shrink halves the requests until they fit. It keeps as much memory as it can, which decides how much data a peer holds.
 func shrink(peer amount, fits func(amount) bool) (amount, bool) {
 	for _, memory := range halves(peer.memory, smallestPeer.memory, 1<<20) {

@@ -64,6 +64,7 @@ var checks = []struct {
 }{
 	{"Kubernetes", checkVersion},
 	{"nodes", checkNodes},
+	{"CPU target", checkCPUTarget},
 	{"zones", checkZones},
 	{"node upgrades", checkNodeUpgrades},
 	{"CSI driver", checkDriver},

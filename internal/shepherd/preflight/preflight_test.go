@@ -345,3 +345,17 @@ func TestTheDefaultsAreThoseOfTheChart(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(about), `kubeVersion: ">= `+oldestKubernetes+`.0-0"`)
 }
+
+func TestACPUTargetBeyondTheNodes(t *testing.T) {
+	t.Parallel()
+	cluster := clusterWith(t, "")
+	_, byNeed := check(t, hardened(t, ""), cluster)
+	assert.NotContains(t, byNeed, "CPU target")
+	for _, node := range cluster.Nodes.Items {
+		cpu := node.Status.Allocatable.Cpu()
+		cpu.Set(2)
+		node.Status.Allocatable["cpu"] = *cpu
+	}
+	_, byNeed = check(t, hardened(t, ""), cluster)
+	assert.Equal(t, Warning, byNeed["CPU target"].Status)
+}
