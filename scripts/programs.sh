@@ -18,7 +18,6 @@ fi
 if [ $# = 1 ] && [ -z "${SHORT:-}" ]; then
   "$(dirname "$0")/clients.sh" "$directory" "$cache" || echo "the tests with Qdrant's own clients will be skipped" >&2
   command -v traefik >/dev/null || programs+=" traefik" packages+=" traefik>=3.4"
-  command -v prometheus >/dev/null || programs+=" prometheus" packages+=" prometheus"
   command -v chromium firefox >/dev/null || programs+=" firefox" packages+=" firefox gtk3 alsa-lib"
   if command -v npm >/dev/null && ! command -v azurite-blob >/dev/null; then
     # Later versions need a newer Node.js than 20. Only slow tests use it, so the other programs do not depend on it.

@@ -76,15 +76,20 @@ func (r *release) daemon(t *testing.T, input, healthy string, args ...string) (s
 	})
 	stop = func() { cancel(); running.Wait() }
 	t.Cleanup(stop)
-	r.scrape(t, "q-shepherd", "q-qdrant-"+args[0], "shepherd-"+args[0], address)
-	eventually(t, healthy, func(ctx context.Context) error {
-		result, _, _, err := r.api.Query(ctx, fmt.Sprintf("%s and on (namespace) up{namespace=%q}", healthy, r.namespace), time.Time{})
+	r.scrape(t, "q-qdrant-"+args[0], "shepherd-"+args[0], address)
+	r.awaitSeries(t, healthy)
+	return stop
+}
+
+func (r *release) awaitSeries(t *testing.T, expr string) {
+	t.Helper()
+	eventually(t, expr, func(ctx context.Context) error {
+		result, _, _, err := r.api.Query(ctx, fmt.Sprintf("%s and on (namespace) up{namespace=%q}", expr, r.namespace), time.Time{})
 		if found, _ := result.(model.Vector); err == nil && len(found) == 0 {
 			err = errors.New("no series")
 		}
 		return err
 	})
-	return stop
 }
 
 const budgetLeft = "shepherd_slo:error_budget_remaining:ratio > 0"

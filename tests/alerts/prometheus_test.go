@@ -39,6 +39,7 @@ const interval = 2 * time.Second
 type prometheus struct {
 	api            prometheusv1.API
 	url, directory string
+	monitors       map[string]monitor
 
 	mu      sync.Mutex
 	targets map[string]map[string]string // the labels of the metrics ports, by address
@@ -48,6 +49,7 @@ func startPrometheus(t *testing.T, program string) *prometheus {
 	t.Helper()
 	address := qdrantprocess.FreeAddress(t)
 	p := &prometheus{url: "http://" + address, directory: t.TempDir(), targets: map[string]map[string]string{}}
+	p.monitors = renderMonitors(t)
 	client, err := api.NewClient(api.Config{Address: p.url})
 	require.NoError(t, err)
 	p.api = prometheusv1.NewAPI(client)
@@ -100,15 +102,15 @@ func renderRules(t *testing.T, namespace, alerts string) []byte {
 }
 
 func (p *prometheus) writeConfig() error {
-	// One job for all, because Prometheus ends the series of a target that is removed, but not those of a removed job.
-	groups := []any{}
-	for _, address := range slices.Sorted(maps.Keys(p.targets)) {
-		groups = append(groups, map[string]any{"targets": []string{address}, "labels": p.targets[address]})
+	// The jobs stay, because Prometheus ends the series of a target that is removed, but not those of a removed job.
+	var jobs []any
+	for _, port := range slices.Sorted(maps.Keys(p.monitors)) {
+		jobs = append(jobs, p.monitors[port].scrapeConfig(p.targets))
 	}
 	config, err := yaml.Marshal(map[string]any{
 		"global":         map[string]any{"scrape_interval": interval.String(), "scrape_timeout": interval.String(), "evaluation_interval": interval.String()},
 		"rule_files":     []string{rulesFile("*")},
-		"scrape_configs": []any{map[string]any{"job_name": "all", "static_configs": groups}},
+		"scrape_configs": jobs,
 	})
 	if err != nil {
 		return err
@@ -226,12 +228,12 @@ func (r *release) keepMetrics(t *testing.T) {
 	t.Logf("the metrics are in %s", directory)
 }
 
-// scrape adds the metrics port of a container, with the labels that the chart's monitors give it.
-func (r *release) scrape(t *testing.T, job, pod, container, address string) {
+// scrape adds the metrics port of a container, with the labels that the operator gives it.
+func (r *release) scrape(t *testing.T, pod, container, address string) {
 	t.Helper()
 	address = strings.TrimPrefix(address, "http://")
 	r.change(t, func() {
-		r.targets[address] = map[string]string{"job": job, "namespace": r.namespace, "pod": pod, "container": container}
+		r.targets[address] = operatorLabels(r.namespace, pod, container)
 	})
 }
 

@@ -40,7 +40,7 @@ func (r *release) cluster(t *testing.T, n int) *qdrantprocess.Cluster {
 	t.Helper()
 	cluster := qdrantprocess.Start(t, n, qdrantprocess.Options{Binary: r.server})
 	for _, server := range cluster.Servers {
-		r.scrape(t, "q-qdrant-headless", server.Name, "qdrant", server.URL())
+		r.scrape(t, server.Name, "qdrant", server.URL())
 	}
 	eventually(t, "the first scrapes", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 	return cluster
@@ -126,7 +126,7 @@ func leadersHang(t *testing.T, r *release) {
 func twoClusters(t *testing.T, r *release) {
 	r.cluster(t, 2)
 	other := qdrantprocess.Start(t, 1, qdrantprocess.Options{Binary: r.server})
-	r.fires(t, func() { r.scrape(t, "q-qdrant-headless", "q-2", "qdrant", other.Servers[0].URL()) }, "QdrantPeerOutsideCluster", "QdrantPeersDisagree")
+	r.fires(t, func() { r.scrape(t, "q-2", "qdrant", other.Servers[0].URL()) }, "QdrantPeerOutsideCluster", "QdrantPeersDisagree")
 }
 
 // brokenStorage has a peer that cannot apply a change that the cluster has agreed on.

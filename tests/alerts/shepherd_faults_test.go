@@ -94,7 +94,7 @@ func (r *release) tend(t *testing.T, m *managed, dial dial) {
 	t.Helper()
 	address := qdrantprocess.FreeAddress(t)
 	m.stopTend = m.run(t, dial, m.Env, "tend", "--interval=200ms", "--metrics-listen="+address)
-	r.scrape(t, "q-shepherd", "q-shepherd-1", "tend", address)
+	r.scrape(t, "q-shepherd-1", "tend", address)
 	eventually(t, "the first scrape of tend", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 }
 
@@ -105,7 +105,7 @@ func (r *release) managedServers(t *testing.T, c *qdrantprocess.Cluster) {
 }
 
 // managedServersWith gives tend more variables.
-func (r *release) managedServersWith(t *testing.T, c *qdrantprocess.Cluster, env map[string]string) {
+func (r *release) managedServersWith(t *testing.T, c *qdrantprocess.Cluster, env map[string]string) *managed {
 	t.Helper()
 	m := &managed{Release: shepherdtest.New(t, len(c.Servers), qdranttest.Options{})}
 	maps.Copy(m.Env, env)
@@ -119,14 +119,21 @@ func (r *release) managedServersWith(t *testing.T, c *qdrantprocess.Cluster, env
 		_, err = claims.Update(t.Context(), claim, metav1.UpdateOptions{})
 		require.NoError(t, err)
 	}
-	r.tend(t, m, func(ctx context.Context, network, address string) (net.Conn, error) {
+	r.tend(t, m, dialServers(c))
+	return m
+}
+
+// dialServers connects as the first pod does.
+func dialServers(c *qdrantprocess.Cluster) dial {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		address = strings.Replace(address, "localhost", c.Servers[0].Name+"."+shepherdtest.Domain, 1)
 		for _, server := range c.Servers {
 			if address == server.Name+"."+shepherdtest.Domain+":6333" {
 				return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(server.URL(), "http://"))
 			}
 		}
 		return nil, errors.New("no such host: " + address)
-	})
+	}
 }
 
 type dial = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -224,6 +231,7 @@ func fencedPeer(t *testing.T, r *release) {
 	r.fires(t, func() {
 		m.run(t, m.DialFrom(1), m.podEnv(t, 1), "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+qdrantprocess.FreeAddress(t), "--fence-after=3s")
 	}, "ShepherdPeerFenced")
+	r.awaitSeries(t, `ALERTS{alertname="ShepherdPeerFenced", pod="q-1"}`)
 }
 
 // differingReplicas has a replica that is put back to the time before a write.
@@ -343,7 +351,7 @@ func stopMustWait(t *testing.T, r *release) {
 	listen, metrics := qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
 	env := m.podEnv(t, 1)
 	m.run(t, m.DialFrom(1), env, "watch", "--listen="+listen, "--metrics-listen="+metrics, "--max-wait=20s")
-	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
+	r.scrape(t, env["SHEPHERD_POD"], "shepherd-watch", metrics)
 	eventually(t, "the first scrape of watch", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 
 	r.fires(t, func() {
@@ -384,7 +392,7 @@ func oldCertificate(t *testing.T, r *release) {
 	env["SHEPHERD_SCHEME"] = "https"
 	metrics := qdrantprocess.FreeAddress(t)
 	m.run(t, dial, env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+metrics, "--ca-file="+directory+"/ca.crt", "--cert-file="+directory+"/tls.crt", "--key-file="+directory+"/tls.key")
-	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
+	r.scrape(t, env["SHEPHERD_POD"], "shepherd-watch", metrics)
 	eventually(t, "the first scrape of watch", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 
 	r.fires(t, func() {
@@ -483,7 +491,7 @@ func proxyWithoutServers(t *testing.T, r *release) {
 	directory := t.TempDir()
 	measures, metrics := qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
 	m.run(t, m.Dial, map[string]string{}, "proxy-metrics", "--listen="+measures, "--metrics-listen="+metrics, "--status="+page.URL, "--certificate="+filepath.Join(directory, "tls.crt"))
-	r.scrape(t, "q-shepherd", "q-qdrant-proxy-1", "shepherd-proxy-metrics", metrics)
+	r.scrape(t, "q-qdrant-proxy-1", "shepherd-proxy-metrics", metrics)
 	eventually(t, "the first scrape of the proxy", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 
 	r.fires(t, func() {
@@ -544,7 +552,7 @@ func unshippedAudit(t *testing.T, r *release) {
 	m := r.managed(t, 3, qdranttest.Options{})
 	directory, metrics, env := t.TempDir(), qdrantprocess.FreeAddress(t), m.podEnv(t, 1)
 	m.run(t, m.DialFrom(1), env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+metrics, "--audit-ship", "--audit-directory="+directory)
-	r.scrape(t, "q-shepherd", env["SHEPHERD_POD"], "shepherd-watch", metrics)
+	r.scrape(t, env["SHEPHERD_POD"], "shepherd-watch", metrics)
 	eventually(t, "the first scrape of watch", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 	r.fires(t, func() {
 		require.NoError(t, os.WriteFile(filepath.Join(directory, "audit.2026-12-01.log"), make([]byte, 11<<20), 0o600))

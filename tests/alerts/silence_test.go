@@ -25,5 +25,5 @@ func absentSeries(t *testing.T, r *release) {
 	r.fires(t, func() { r.managed(t, 1, qdranttest.Options{}) }, "ShepherdMetricsAbsent")
 	r.quiet(t, []string{"ShepherdNotLeading"})
 	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{Binary: r.server, Single: true, Env: []string{"QDRANT__SERVICE__METRICS_PREFIX=other_"}}).Servers[0]
-	r.fires(t, func() { r.scrape(t, "q-qdrant-headless", "q-qdrant-0", "qdrant", server.URL()) }, "QdrantMetricsAbsent")
+	r.fires(t, func() { r.scrape(t, "q-qdrant-0", "qdrant", server.URL()) }, "QdrantMetricsAbsent")
 }

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
 
@@ -72,6 +73,10 @@ func TestDefaults(t *testing.T) {
 		assert.Equal(t, http.StatusOK, server.status(t, http.MethodGet, "/collections", nil))
 		_, err := stack.grpc(t, "").ListCollections(t.Context())
 		require.NoError(t, err)
+	})
+	t.Run("no other site may call it", func(t *testing.T) {
+		answer := resttest.Call(t, http.DefaultClient, "", http.MethodGet, server.url+"/collections", nil, "Origin", "https://example.org")
+		assert.Empty(t, answer.Header.Get("Access-Control-Allow-Origin"))
 	})
 	t.Run("tuned", func(t *testing.T) {
 		server.create(t, "tuned")

@@ -76,6 +76,7 @@ func TestMonitoring(t *testing.T) {
 	t.Run("queries name what the server exports", func(t *testing.T) {
 		prometheus.exports(t, func(selector promcheck.Selector) bool { return !ofClusters(selector.Metric) })
 	})
+	t.Run("the first screen", prometheus.showsAHealthyServer)
 	t.Run("queries name what a cluster exports", func(t *testing.T) {
 		stack.files = append(stack.files, "testdata/cluster.yaml")
 		stack.must(t, "up", "--detach", "qdrant", "prometheus")
@@ -112,6 +113,7 @@ func work(t *testing.T, stack *stack, server server) {
 	server.fill(t, "worked", 300)
 	assert.Equal(t, 1, server.nearest(t, "worked"))
 	assert.Equal(t, http.StatusNotFound, server.status(t, http.MethodPost, "/collections/nothing/points/query", map[string]any{"query": []float64{1, 0, 0, 0}}))
+	server.result(t, http.MethodPost, "/collections/worked/points/delete", map[string]any{"points": []int{2000}}, nil)
 	server.result(t, http.MethodPost, "/collections/worked/snapshots", nil, nil)
 	// A quota that nothing reaches: without one, its metric is not there.
 	server.result(t, http.MethodPut, "/quotas", map[string]any{"enabled": true, "max_disk_usage_percent": 100}, nil)
@@ -236,4 +238,20 @@ func askable(selector promcheck.Selector) string {
 		text = strings.ReplaceAll(text, faults, `status!=""`)
 	}
 	return text
+}
+
+func (p prometheus) showsAHealthyServer(t *testing.T) {
+	eventually(t, "a green status, and data in two thirds of the panels", func(ctx context.Context) error {
+		screen, err := promcheck.FirstScreen(ctx, p.API, root+"/charts/qdrant/dashboards/qdrant-overview.json")
+		withData := 0
+		for _, reading := range screen {
+			if reading.HasData {
+				withData++
+			}
+		}
+		if screen["Status"].Colour != "green" || 3*withData < 2*len(screen) {
+			return errors.Join(err, fmt.Errorf("it shows %v", screen))
+		}
+		return nil
+	})
 }

@@ -329,7 +329,11 @@ func TestDashboards(t *testing.T) {
 		}
 		assert.LessOrEqual(t, len(own["uid"].(string)), 40, "the longest uid of Grafana")
 		original := board(t, string(content))
-		own["uid"], own["title"] = original["uid"], original["title"]
+		variables, _ := chart.At(own, "templating.list")
+		for name, value := range map[string]string{"namespace": "qdrant-test", "job": "q-qdrant-headless", "shepherd": "q-shepherd", "statefulset": "q-qdrant"} {
+			assert.Contains(t, variables, map[string]any{"type": "constant", "name": name, "query": value, "hide": 2.0})
+		}
+		own["uid"], own["title"], own["templating"] = original["uid"], original["title"], original["templating"]
 		assert.Equal(t, original, own, "%s is not in the ConfigMap as it is", file)
 	}
 	assert.False(t, chart.Render(t, ``).Has("ConfigMap", "q-qdrant-dashboards"))

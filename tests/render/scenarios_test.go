@@ -74,19 +74,10 @@ func TestGolden(t *testing.T) {
 func normal(t *testing.T, text string) string {
 	t.Helper()
 	text = strings.ReplaceAll(text, "helm.sh/chart: qdrant-"+chart.Loaded(t).Metadata.Version, "helm.sh/chart: qdrant-CHART-VERSION")
-	// A dashboard has the uid and the title of its release.
-	text = regexp.MustCompile(`"uid": "qdrant-[0-9a-f]{16}"`).ReplaceAllString(text, `"uid": "qdrant-overview"`)
-	text = strings.ReplaceAll(text, `"title": "Qdrant / qdrant-test / q-qdrant"`, `"title": "Qdrant / Overview"`)
-	dashboards, err := filepath.Glob(filepath.Join(chart.Dir(), "dashboards", "*.json"))
-	require.NoError(t, err)
-	for _, dashboard := range some.Of(t, dashboards) {
-		content, err := os.ReadFile(dashboard)
-		require.NoError(t, err)
-		indented := "    " + strings.ReplaceAll(strings.TrimRight(string(content), "\n"), "\n", "\n    ")
-		text = strings.ReplaceAll(text, indented, "    THE CONTENT OF dashboards/"+filepath.Base(dashboard))
-	}
-	return text
+	return dashboardEntry.ReplaceAllString(text, "$1: |\n    THE CONTENT OF dashboards/$1\n")
 }
+
+var dashboardEntry = regexp.MustCompile(`(qdrant-overview\.json): \|\n(?:    .*\n)+`)
 
 func TestSameValuesRenderTheSameBytes(t *testing.T) {
 	t.Parallel()

@@ -124,8 +124,8 @@ func TestStatefulSet(t *testing.T) {
 				assert.Equal(t, []corev1.LocalObjectReference{{Name: "registry"}}, pod.ImagePullSecrets)
 			}
 		}},
-		"a digest wins over a tag": {values: `image: {tag: v1.18.2, digest: sha256:` + strings.Repeat("ab", 32) + `}`, want: func(t *testing.T, o chart.Objects) {
-			want := "docker.io/qdrant/qdrant@sha256:" + strings.Repeat("ab", 32)
+		"a digest keeps the tag": {values: `image: {tag: v1.18.2, digest: sha256:` + strings.Repeat("ab", 32) + `}`, want: func(t *testing.T, o chart.Objects) {
+			want := "docker.io/qdrant/qdrant:v1.18.2@sha256:" + strings.Repeat("ab", 32)
 			assert.Equal(t, want, o.Server(t).Image)
 			assert.Equal(t, want, o.Pod(t, "q-qdrant-test").Spec.Containers[0].Image)
 		}},

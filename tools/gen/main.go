@@ -22,6 +22,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/board"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/examples"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/forward"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
@@ -101,7 +102,12 @@ func generate(chart string, check bool) error {
 	if err != nil {
 		return err
 	}
+	dashboard, err := board.JSON()
+	if err != nil {
+		return err
+	}
 	return errors.Join(
+		update(filepath.Join(chart, "dashboards", "qdrant-overview.json"), dashboard, check),
 		update(filepath.Join(chart, "defaults.json"), defaults, check),
 		update(filepath.Join(chart, "declarations.json"), rules, check),
 		update(schemaPath, newSchema, check),

@@ -364,3 +364,9 @@ groups:
             segments and stops.
           runbook: Raise vm.max_map_count on the host (sysctl) to 262144 or more.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantMemoryMapsHigh.md
+
+  - name: qdrant-dashboard
+    rules:
+      # Without this series, the dashboard shows the alerts as not measured.
+      - record: qdrant:up:sum
+        expr: sum by (namespace, job) (up{job="qdrant"})

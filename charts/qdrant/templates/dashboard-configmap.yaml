@@ -8,11 +8,23 @@ metadata:
 data:
   {{- /* Grafana's sidecar puts the files of all releases into one directory, and Grafana wants each uid and title once. */}}
   {{- $release := printf "%s.%s" $.Release.Namespace (include "qdrant.fullname" $) }}
+  {{- /* Constants, because Grafana would choose another release for a query variable if this one's metrics were missing. */}}
+  {{- $constants := dict "namespace" $.Release.Namespace "job" (include "qdrant.headless.name" $)
+    "shepherd" (include "qdrant.shepherd.name" $) "statefulset" (include "qdrant.fullname" $) }}
   {{- range $path, $content := $.Files.Glob "dashboards/*.json" }}
+  {{- $board := toString $content | fromJson }}
+  {{- $variables := list }}
+  {{- range $variable := $board.templating.list }}
+  {{- with get $constants $variable.name }}
+  {{- $variable = dict "type" "constant" "name" $variable.name "query" . "hide" 2 }}
+  {{- end }}
+  {{- $variables = append $variables $variable }}
+  {{- end }}
+  {{- $_ := set $board.templating "list" $variables }}
+  {{- $_ := set $board "uid" (sha256sum $release | trunc 16 | print "qdrant-") }}
+  {{- $_ := set $board "title" (printf "Qdrant / %s / %s" $.Release.Namespace (include "qdrant.fullname" $)) }}
   {{ $release }}.{{ base $path }}: |
-    {{- $content | toString
-      | replace "\"uid\": \"qdrant-overview\"" (printf "\"uid\": \"qdrant-%s\"" (sha256sum $release | trunc 16))
-      | replace "\"title\": \"Qdrant / Overview\"" (printf "\"title\": \"Qdrant / %s / %s\"" $.Release.Namespace (include "qdrant.fullname" $)) | nindent 4 }}
+    {{- toPrettyJson $board | nindent 4 }}
   {{- end }}
 {{- end }}
 {{- end }}

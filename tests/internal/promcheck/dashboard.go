@@ -3,6 +3,7 @@ package promcheck
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -30,7 +31,8 @@ type panel struct {
 	} `json:"gridPos"`
 	FieldConfig struct {
 		Defaults struct {
-			Unit string `json:"unit"`
+			Unit       string                      `json:"unit"`
+			Thresholds struct{ Steps []threshold } `json:"thresholds"`
 		} `json:"defaults"`
 	} `json:"fieldConfig"`
 	Targets []struct {
@@ -49,6 +51,7 @@ type variable struct {
 	Name       string      `json:"name"`
 	Type       string      `json:"type"`
 	Definition string      `json:"definition"`
+	Query      string      `json:"query"`
 	Datasource *datasource `json:"datasource"`
 }
 
@@ -67,20 +70,14 @@ var builtins = map[string]string{
 }
 
 // Dashboard returns every query of the dashboard at path: those of its panels and of its variables. A variable in a
-// query becomes ".*", so it must be in a regular expression. It must be a variable of Grafana or of the dashboard.
+// query becomes ".*" unless it is a constant, so it must be in a regular expression. It must be a variable of Grafana or of
+// the dashboard.
 func Dashboard(path string) ([]Query, error) {
 	board, err := readDashboard(path)
 	if err != nil {
 		return nil, err
 	}
-	values := make(map[string]string)
-	for name, value := range builtins {
-		values[name] = value
-	}
-	for _, variable := range board.Templating.List {
-		values[variable.Name] = ".*"
-	}
-
+	values := board.values()
 	var queries []Query
 	add := func(where, text string) error {
 		source := filepath.Base(path) + ": " + where
@@ -115,6 +112,17 @@ func Dashboard(path string) ([]Query, error) {
 		}
 	}
 	return queries, nil
+}
+
+func (d *dashboard) values() map[string]string {
+	values := maps.Clone(builtins)
+	for _, variable := range d.Templating.List {
+		values[variable.Name] = ".*"
+		if variable.Type == "constant" {
+			values[variable.Name] = variable.Query
+		}
+	}
+	return values
 }
 
 func readDashboard(path string) (*dashboard, error) {

@@ -81,8 +81,8 @@ func newSelector(vector *parser.VectorSelector) Selector {
 	return selector
 }
 
-// othersMetric matches the metrics of Kubernetes and of shepherd.
-var othersMetric = regexp.MustCompile(`^(kube|kubelet|container|shepherd)_`)
+// othersMetric matches the metrics of Kubernetes and of shepherd, and the alerts.
+var othersMetric = regexp.MustCompile(`^(kube|kubelet|container|shepherd)_|^ALERTS$`)
 
 // OfServer reports whether the metric is not one of Kubernetes or of shepherd.
 func (s Selector) OfServer() bool { return !othersMetric.MatchString(s.Metric) }

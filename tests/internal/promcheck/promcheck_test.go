@@ -143,13 +143,13 @@ func TestDashboardsParse(t *testing.T) {
 		for _, query := range queries {
 			for _, selector := range query.Selectors() {
 				assert.NotEmpty(t, selector.Metric, "%s: a selector without a metric's name: %s", query.Source, selector)
-				// The variables of the dashboard depend on each other from left to right; panels use all of them.
+				// The variables of the dashboard depend on each other from left to right; panels keep to one release.
 				switch {
 				case strings.Contains(query.Source, ": variable "):
 				case !selector.OfServer(): // whose jobs and instances are others than the server's
-					assert.Contains(t, selector.String(), `namespace=~".*"`, query.Source)
+					assert.Regexp(t, `namespace=~"\.\*",(job|pod|persistentvolumeclaim|horizontalpodautoscaler)=~`, selector.String(), query.Source)
 				default:
-					assert.Contains(t, selector.String(), `namespace=~".*",job=~".*",instance=~".*"`, query.Source)
+					assert.Contains(t, selector.String(), `namespace=~".*",job=~".*"`, query.Source)
 				}
 			}
 		}
