@@ -63,6 +63,7 @@ func TestEveryQueryMeetsRealSeries(t *testing.T) {
 	r.awaitColours(t, board, map[string]string{"Status": "yellow", "Peers up": "yellow"})
 	servers[1].Kill()
 	r.awaitColours(t, board, map[string]string{"Status": "red", "Peers up": "red", "Critical alerts": "red"})
+	r.awaitSeries(t, "shepherd_shards_unavailable > 0")
 	other.awaitColours(t, other.dashboard(t), map[string]string{"Status": "green", "Peers up": "green", "Search p95": "gray"})
 	r.scrapeNothing(t)
 	r.awaitColours(t, board, map[string]string{"Status": "red", "Peers up": "gray"})

@@ -17,7 +17,7 @@ import (
 // metrics has facts that Qdrant does not export, and the work of tend.
 type metrics struct {
 	peers, replicas, missing, transferAge, blocked, silent, forced *prometheus.GaugeVec
-	fenced                                                         *prometheus.GaugeVec
+	fenced, unavailable                                            *prometheus.GaugeVec
 	withoutPod, transfers, observed, paused, unsupported, minimum  prometheus.Gauge
 	moves, drains, rebalances, failures                            *prometheus.CounterVec
 	points, bytes, eventsLost                                      prometheus.Counter
@@ -40,6 +40,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		peers:       gauges("peer_info", "1 for each peer that answers, with the leader that it follows.", "peer", "pod", "leader"),
 		replicas:    gauges("replicas", "Replicas by state; if peers disagree, by the least healthy state that a peer reports.", "collection", "state"),
 		missing:     gauges("replicas_missing", "Replicas that a collection lacks to reach its replication factor or the number of peers.", "collection"),
+		unavailable: gauges("shards_unavailable", "Shards of a collection without an Active replica on a peer that answers.", "collection"),
 		withoutPod:  gauge("peers_without_pod", "Members of the cluster without a pod."),
 		transfers:   gauge("transfers", "Shard transfers in progress."),
 		transferAge: gauges("transfer_age_seconds", "How long a transfer has been seen.", "collection", "shard", "from", "to"),
@@ -60,7 +61,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		minimum:     gauge("replicas_desired_minimum", "The number of replicas below which the guard refuses to scale down."),
 	}
 	for _, c := range []prometheus.Collector{
-		m.peers, m.replicas, m.missing, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
+		m.peers, m.replicas, m.missing, m.unavailable, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
 		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
 	} {
 		if err := r.Register(c); err != nil {
@@ -153,6 +154,7 @@ func (m *metrics) show(f decide.Snapshot, p topology.ClusterState, d decide.Deci
 func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[transferKey]watched) {
 	m.replicas.Reset()
 	m.missing.Reset()
+	m.unavailable.Reset()
 	m.transferAge.Reset()
 	transfers := 0
 	for _, c := range p.Collections {
@@ -161,6 +163,7 @@ func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[trans
 		m.replicas.WithLabelValues(c.Name, string(clusterapi.Active)).Set(0)
 		for _, s := range c.Shards {
 			missing += max(0, c.Wanted(s, joined)-len(s.Replicas))
+			m.unavailable.WithLabelValues(c.Name).Add(number(!p.WholeWithout(s)))
 			for _, r := range s.Replicas {
 				m.replicas.WithLabelValues(c.Name, string(r.State)).Add(1)
 			}

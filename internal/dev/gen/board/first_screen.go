@@ -9,7 +9,7 @@ import (
 const status = `4 * count(absent(app_info{RELEASE}))
 or 3 * group(` + hasMajority + ` == 0)
 or 2 * group(max(collection_active_replicas_min{RELEASE}) == 0 and max(collection_dead_replicas{RELEASE}) > 0)
-or 2 * group(shepherd_blocked{SHEPHERD, reason=~"ShardDamaged|ShardLost"} > 0)
+or 2 * group(shepherd_shards_unavailable{SHEPHERD} > 0)
 or group(` + workingPeers + ` < ` + knownPeers + `)
 or group(up{RELEASE} == 0 or collection_dead_replicas{RELEASE} > 0 or app_status_recovery_mode{RELEASE} > 0)
 or vector(0)`
