@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -134,6 +135,9 @@ var oldest, withUpdateMode = version{1, 16}, version{1, 17}
 // restPort is the usual port of the REST API.
 const restPort = 6333
 
+// answerOfREST matches what gRPC makes of a REST server, or of a proxy in front of one.
+var answerOfREST = regexp.MustCompile(`frame too large|no application protocol|missing selected ALPN|malformed header|unexpected content-type`)
+
 // Connect opens connections to all peers behind c.Target and asks one of them for its version, which must be 1.16 or
 // later. If it fails, it leaves no goroutine and no connection behind. ctx applies to Connect only.
 func Connect(ctx context.Context, c Config) (*DB, error) { return connect(ctx, c, nil) }
@@ -157,6 +161,9 @@ func (db *DB) greet(ctx context.Context, act string) error {
 	reply, err := db.client.HealthCheck(ctx)
 	if err != nil && db.resolver.Port() == restPort {
 		return fmt.Errorf("%w; port %d is usually that of the REST API, and %d that of gRPC", wrap(act, err), restPort, resolve.DefaultPort)
+	}
+	if err != nil && answerOfREST.MatchString(err.Error()) {
+		return fmt.Errorf("%w; this address seems to offer only REST: publish or forward the server's gRPC port, usually %d", wrap(act, err), resolve.DefaultPort)
 	}
 	if db.config.ReadOldServer && errors.Is(wrap(act, err), ErrUnauthorized) {
 		// Qdrant 1.7 and 1.8 do not tell a read-only key their version.

@@ -47,7 +47,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.Uint64Var(&c.promotion.minPoints, "min-points", 1, "with an --alias in use: least number of points; without this flag, half of those in use")
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
-	f.IntVar(&c.pageSize, "page-size", 500, "number of documents in a request that reads")
+	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages")
 }
 
 // check reads the flags.
@@ -94,7 +94,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 		return err
 	}
 	source.noteLostPrecision(from)
-	c.pageSize = source.pageSize(c.pageSize)
+	source.pageSize = c.pageSize
 	if err := c.to.find(ctx, s, other, to); err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 	if c.to.c == nil {
 		source.noteUnknown(source.s, "collection "+source.c.Name())
 		source.setShards(c.shards, c.replicas, 0)
-		return c.to.create(ctx, source.definition)
+		return c.to.createCopy(ctx, source.definition)
 	}
 	source.s.noteNotCreated(c.to.name, "shards", "replication-factor")
 	if err := c.to.checkModels(source.definition); err != nil {
@@ -181,7 +181,7 @@ func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 
 func (c *copying) documents(ctx context.Context, source *origin) documents {
 	return func(yield func(document, error) bool) {
-		for page, err := range source.pages(ctx, &cursor{}, vector.PageSize(c.pageSize)) {
+		for page, err := range source.pages(ctx, &cursor{}) {
 			if err != nil {
 				yield(document{}, err)
 				return

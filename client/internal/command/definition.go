@@ -43,23 +43,8 @@ func (m *message[M]) UnmarshalJSON(text []byte) error {
 }
 
 func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdrant.CollectionInfo) (d definition, err error) {
-	config := proto.CloneOf(info.GetConfig())
-	params := config.GetParams()
-	d.Collection.request = &qdrant.CreateCollection{
-		VectorsConfig: params.GetVectorsConfig(), SparseVectorsConfig: params.GetSparseVectorsConfig(), ShardingMethod: params.ShardingMethod,
-		ShardNumber: new(params.GetShardNumber()), ReplicationFactor: params.ReplicationFactor, WriteConsistencyFactor: params.WriteConsistencyFactor,
-		HnswConfig: config.GetHnswConfig(), OptimizersConfig: config.GetOptimizerConfig(),
-		WalConfig: config.GetWalConfig(), QuantizationConfig: config.GetQuantizationConfig(), StrictModeConfig: config.GetStrictModeConfig(),
-		Metadata: config.GetMetadata(),
-	}
-	removeShepherdMarks(d.Collection.request)
-	delete(d.Collection.request.Metadata, metadata.Migration)
-	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
-		setOptimizerThreads(d.Collection.request, nil)
-		delete(d.Collection.request.Metadata, metadata.Deferral)
-	}
+	d.Collection.request = creationOf(info)
 	d.Unknown = unknownSettings(info)
-	placement.SetPayload(d.Collection.request, placement.OfPayload(params))
 	for _, field := range slices.Sorted(maps.Keys(info.GetPayloadSchema())) {
 		index := info.GetPayloadSchema()[field]
 		// The kinds of indexes in requests have the same names as those in responses, with a prefix.
@@ -75,6 +60,27 @@ func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdran
 		err = d.readShardKeys(ctx, db, name)
 	}
 	return d, err
+}
+
+// creationOf returns the request that creates a collection with the same settings.
+func creationOf(info *qdrant.CollectionInfo) *qdrant.CreateCollection {
+	config := proto.CloneOf(info.GetConfig())
+	params := config.GetParams()
+	request := &qdrant.CreateCollection{
+		VectorsConfig: params.GetVectorsConfig(), SparseVectorsConfig: params.GetSparseVectorsConfig(), ShardingMethod: params.ShardingMethod,
+		ShardNumber: new(params.GetShardNumber()), ReplicationFactor: params.ReplicationFactor, WriteConsistencyFactor: params.WriteConsistencyFactor,
+		HnswConfig: config.GetHnswConfig(), OptimizersConfig: config.GetOptimizerConfig(),
+		WalConfig: config.GetWalConfig(), QuantizationConfig: config.GetQuantizationConfig(), StrictModeConfig: config.GetStrictModeConfig(),
+		Metadata: config.GetMetadata(),
+	}
+	removeShepherdMarks(request)
+	delete(request.Metadata, metadata.Migration)
+	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
+		setOptimizerThreads(request, nil)
+		delete(request.Metadata, metadata.Deferral)
+	}
+	placement.SetPayload(request, placement.OfPayload(params))
+	return request
 }
 
 // setOptimizerThreads replaces max_optimization_threads; nil leaves it to the server. A description also has the number

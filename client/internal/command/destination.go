@@ -67,6 +67,15 @@ func (d *destination) create(ctx context.Context, as definition) error {
 	return d.open(ctx)
 }
 
+// createCopy also says which settings the server has added.
+func (d *destination) createCopy(ctx context.Context, of definition) error {
+	if err := d.create(ctx, of); err != nil {
+		return err
+	}
+	noteChangedSettings(d.s, map[string][]string{d.name: changedSettings(of.Collection.request, creationOf(d.info.Raw))})
+	return nil
+}
+
 // checkModels refuses the vectors of a collection that names another model.
 func (d *destination) checkModels(of definition) error {
 	for name := range of.dense() {

@@ -45,7 +45,7 @@ func (e *export) define(f *commandline.Set) {
 	f.StringSliceVar(&e.file.Payload, "payload", nil, "payload fields to write, separated by commas; by default all")
 	f.BoolVar(&e.noPayload, "no-payload", false, "write no payload; required for fbin and npy, which have none")
 	f.BoolVar(&e.noIDs, "no-ids", false, "fbin, npy: write documents whose IDs are not the numbers of their rows, and lose the IDs")
-	f.IntVar(&e.pageSize, "page-size", 1000, "number of documents in a request")
+	f.IntVar(&e.pageSize, "page-size", 1000, "most documents in a request; large ones come in smaller pages")
 	f.BoolVar(&e.restart, "restart", false, "start over instead of continuing an earlier export")
 }
 
@@ -66,7 +66,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	}
 	source.noteLostPrecision(collection)
 	source.filter = source.filter.And(slice)
-	e.pageSize = source.pageSize(e.pageSize)
+	source.pageSize = e.pageSize
 	rows, err := e.selectRows(source, format)
 	if err == nil {
 		err = e.deliver(ctx, s, rows, path)

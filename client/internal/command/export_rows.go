@@ -30,7 +30,7 @@ type exportRows struct {
 
 func (e *export) selectRows(source *origin, format vectorfile.Format) (*exportRows, error) {
 	isTable := format == vectorfile.JSONLines || format == vectorfile.Parquet
-	r := &exportRows{origin: source, format: format, whole: isTable && e.vectorName == "", options: []vector.Option{vector.PageSize(e.pageSize), vector.WithPayload(e.file.Payload...)}}
+	r := &exportRows{origin: source, format: format, whole: isTable && e.vectorName == "", options: []vector.Option{vector.WithPayload(e.file.Payload...)}}
 	if e.noPayload {
 		r.options = append(r.options, vector.WithoutPayload())
 	}

@@ -134,6 +134,9 @@ func (l *load) create(ctx context.Context, s *settings, d definition, exported *
 	}
 	l.embedding.addBM25(d)
 	l.target.override(&d, s.flags)
+	if exported != nil {
+		return l.to.createCopy(ctx, d)
+	}
 	return l.to.create(ctx, d)
 }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/qdrant/go-client/qdrant"
 	"github.com/spf13/cobra"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
@@ -20,6 +21,7 @@ type migrating struct {
 	consent
 	shards, replicas, pageSize int
 	onlyPlan, noAliases        bool
+	keepSettings               bool
 	output                     string
 }
 
@@ -39,11 +41,12 @@ func (m *migrating) define(f *commandline.Set) {
 	f.BoolVar(&m.onlyPlan, "plan", false, "compare, print the plan, and change nothing; differences are no failure")
 	f.BoolVar(&m.yes, "yes", false, "change finished copies; after the switch, that undoes the new writes of applications")
 	f.BoolVar(&m.deleteSurplus, "delete", false, "delete the points that the source lacks, from the collections that this command has created from it")
-	f.BoolVar(&m.intoExisting, "into-existing", false, "also write into collections that this command has not created from this source")
+	f.BoolVar(&m.intoExisting, "into-existing", false, "also write into collections that this command has not created from this address; with --yes, an empty one becomes a copy")
 	f.BoolVar(&m.noAliases, "no-aliases", false, "leave the aliases behind")
+	f.BoolVar(&m.keepSettings, "keep-settings", false, "new collections: also keep the settings that equal Qdrant's defaults, and take no quantization of the other cluster")
 	f.IntVar(&m.shards, "shards", 0, "new collections: number of shards; 0 uses the default of the other cluster")
 	f.IntVar(&m.replicas, "replication-factor", 0, "new collections: number of replicas of each shard; 0 uses the default of the other cluster")
-	f.IntVar(&m.pageSize, "page-size", 1000, "number of points in a request that reads")
+	f.IntVar(&m.pageSize, "page-size", 1000, "most points in a request that reads; large ones come in smaller pages")
 	f.StringVar(&m.output, "output", "text", "text or json, of the result")
 }
 
@@ -81,6 +84,10 @@ func (m *migrating) run(ctx context.Context, s *settings, names []string) (err e
 	defer func() { err = errors.Join(err, os.RemoveAll(directory)) }()
 
 	run := &migration{migrating: m, s: s, source: source, destination: target, directory: directory}
+	if !m.keepSettings {
+		about, _ := source.Raw().HealthCheck(ctx) // it has answered before, unless the server is old
+		run.defaults = qdrantDefaults(about.GetVersion())
+	}
 	if err := run.prepare(ctx, names); err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
@@ -98,6 +105,8 @@ type migration struct {
 	pairs                             []*pair
 	// leftovers are the copies and aliases that the source no longer has.
 	leftovers []string
+	// defaults are the settings that a new copy leaves to the destination; nil keeps all.
+	defaults *qdrant.CreateCollection
 }
 
 // prepare makes the plan, and changes nothing.
@@ -118,6 +127,7 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 		if err != nil {
 			return err
 		}
+		p.plan.named = len(names) > 0
 		m.pairs = append(m.pairs, p)
 	}
 	if len(names) == 0 {
@@ -167,7 +177,7 @@ func (m *migration) findLeftovers(ctx context.Context, ofSource []string) error 
 		stored, _ := metadata.Read[migrationRecord](info, metadata.Migration) // what cannot be read is not of this run
 		source := m.pairs[0].record
 		source.Collection = name
-		if stateOf(stored, source) != foreignCollection {
+		if m.stateOf(stored, source) != foreignCollection {
 			m.leftovers = append(m.leftovers, "the collection "+name)
 		}
 	}
@@ -188,6 +198,7 @@ func (m *migration) findLeftoverAliases(plan collectionPlan) {
 func (m *migration) report() migrationReport {
 	var plans []collectionPlan
 	for _, p := range m.pairs {
+		p.plan.Rounded = p.from.rounded
 		plans = append(plans, p.plan)
 	}
 	return reportOf(plans, m.leftovers...)
@@ -195,8 +206,12 @@ func (m *migration) report() migrationReport {
 
 func (m *migration) execute(ctx context.Context) error {
 	plan := m.report()
+	if warning := plan.warningOfMany(); warning != "" {
+		m.s.note("%s", warning)
+	}
 	if m.onlyPlan {
-		return writeResult(m.s, m.output, plan)
+		m.noteSettings()
+		return m.conclude(ctx)
 	}
 	if refusal := m.allows(plan); refusal != nil {
 		return errors.Join(writeResult(m.s, m.output, plan), refusal)
@@ -205,6 +220,7 @@ func (m *migration) execute(ctx context.Context) error {
 	if err := m.copyAll(ctx); err != nil {
 		return fmt.Errorf("%w; the same command continues", err)
 	}
+	m.noteSettings()
 	// Whoever passes --yes relies on the verdict, even if the first pass had not finished.
 	if plan.isFirstPass() && !m.yes {
 		m.s.note("the copies are finished, and lack the latest writes; pause the writers, and run the command again with --delete --yes")
@@ -215,8 +231,26 @@ func (m *migration) execute(ctx context.Context) error {
 			return fmt.Errorf("%w; run the command again", err)
 		}
 	}
-	result := m.report()
-	return errors.Join(writeResult(m.s, m.output, result), result.err())
+	return m.conclude(ctx)
+}
+
+func (m *migration) conclude(ctx context.Context) error {
+	result, err := m.verdict(ctx)
+	if err != nil {
+		return err
+	}
+	if err := writeResult(m.s, m.output, result); err != nil || m.onlyPlan {
+		return err
+	}
+	return result.err()
+}
+
+func (m *migration) noteSettings() {
+	changes := map[string][]string{}
+	for _, p := range m.pairs {
+		changes[p.plan.Collection] = p.plan.Settings
+	}
+	noteChangedSettings(m.s, changes)
 }
 
 // copyAll records no copy as finished before all are, so that a first pass that has stopped continues as one.

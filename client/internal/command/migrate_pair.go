@@ -26,6 +26,8 @@ type pair struct {
 	copyKeys, keys []any
 	// toWrite and surplus are what the last scan has found.
 	toWrite, surplus idFile
+	// scanned stands for the ids that the source had then.
+	scanned idSum
 }
 
 // openPair reads both sides, and changes nothing.
@@ -54,7 +56,7 @@ func (m *migration) openPair(ctx context.Context, name string) (*pair, error) {
 		if err := p.readCopy(ctx); err != nil {
 			return nil, err
 		}
-		return p, p.checkDistinct(ctx)
+		return p, errors.Join(p.checkDistinct(ctx), p.considerAdoption(ctx))
 	}
 	from.noteUnknown(m.s, "collection "+name)
 	p.planSchema()
@@ -119,11 +121,15 @@ func (p *pair) readCopy(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("collection %s at the destination: %w", name, err)
 	}
-	p.plan.State = stateOf(stored, p.record)
+	p.plan.State = p.m.stateOf(stored, p.record)
+	if p.plan.State == foreignCollection && stored != nil && stored.Address != p.record.Address {
+		p.plan.RecordedAddress = stored.Address
+	}
 	copied, err := readDefinition(ctx, p.to.db, name, p.to.info.Raw)
 	if err != nil {
 		return err
 	}
+	p.plan.Settings = changedSettings(p.from.Collection.request, copied.Collection.request)
 	p.copyKeys = copied.keys()
 	p.keys = append(slices.Clone(p.copyKeys), p.missingKeys()...)
 	p.planSchema()
@@ -175,12 +181,12 @@ func (p *pair) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	request := proto.CloneOf(p.from.Collection.request)
+	request := withoutDefaults(p.from.Collection.request, p.m.defaults)
 	request.ShardNumber = nil
 	request.ReplicationFactor = nil
 	request.WriteConsistencyFactor = nil
 	proto.Merge(request, &qdrant.CreateCollection{Metadata: map[string]*qdrant.Value{metadata.Migration: record}})
-	bare := definition{Collection: message[qdrant.CreateCollection]{request}}
+	bare := definition{Collection: message[qdrant.CreateCollection]{request}, serverQuantization: !p.m.keepSettings}
 	bare.setShards(p.m.shards, p.m.replicas, 0)
 	if err := bare.create(ctx, p.to.db, p.to.name); err != nil {
 		return err

@@ -13,9 +13,13 @@ import (
 )
 
 // side is the points of one shard key on one side. It is empty if that side lacks the key.
-type side struct{ c *vector.Collection[document] }
+type side struct {
+	c     *vector.Collection[document]
+	sizes *pager
+}
 
 func (p *pair) sides(index int) (from, to side) {
+	from.sizes, to.sizes = newPager(p.batchSize()), newPager(p.batchSize())
 	key := p.keys[index]
 	if slices.Contains(p.from.keys(), key) {
 		from.c = ofShardKey(p.from.c, key)
@@ -30,20 +34,19 @@ func (s side) all(ctx context.Context, options []vector.Option) documents {
 	if s.c == nil {
 		return vector.Each[document](nil)
 	}
-	return s.c.Scroll(ctx, vector.Filter{}, options...)
+	return s.sizes.scroll(ctx, s.c, options)
 }
 
-func (s side) get(ctx context.Context, ids []vector.ID) ([]document, error) {
+func (s side) get(ctx context.Context, ids []vector.ID) documents {
 	if s.c == nil {
-		return nil, nil
+		return vector.Each[document](nil)
 	}
-	return s.c.Get(ctx, ids...)
+	return s.sizes.get(ctx, s.c, ids)
 }
 
-// batchSize is the page size, within the strict modes of both sides.
+// batchSize is the most points in a page, within the strict modes of both sides.
 func (p *pair) batchSize() int {
-	size := p.from.pageSize(p.m.pageSize)
-	return readableAtOnce(readableAtOnce(size, p.from.info), p.to.info)
+	return readableAtOnce(readableAtOnce(p.m.pageSize, p.from.info), p.to.info)
 }
 
 // scan reads both sides whole, and keeps the ids that differ.
@@ -51,10 +54,9 @@ func (p *pair) scan(ctx context.Context, act string, options ...vector.Option) (
 	prefix := filepath.Join(p.m.directory, strconv.Itoa(slices.Index(p.m.pairs, p)))
 	p.toWrite = idFile{path: prefix + "-write", batchSize: p.batchSize()}
 	p.surplus = idFile{path: prefix + "-surplus", batchSize: p.batchSize()}
-	options = append(options, vector.PageSize(p.batchSize()))
 	show := p.reporter(act, p.plan.Points)
 	defer func() { show.close(err == nil) }()
-	p.plan.Points = 0
+	p.plan.Points, p.scanned = 0, 0
 	for index, key := range p.keys {
 		from, to := p.sides(index)
 		err := diffPoints(p.counted(from.all(ctx, options), show), to.all(ctx, options), p.from.dense(), func(d difference) error {
@@ -80,6 +82,7 @@ func (p *pair) counted(all documents, show *reporter) documents {
 	return func(yield func(document, error) bool) {
 		for one, err := range all {
 			p.plan.Points++
+			p.scanned.add(one.ID)
 			p.from.noteRounding(one.Payload)
 			show.update(vector.LoadStats{Phase: vector.LoadUploading, Acknowledged: int(p.plan.Points)})
 			if !yield(one, err) {
@@ -93,6 +96,11 @@ func (p *pair) counted(all documents, show *reporter) documents {
 func (p *pair) copyMissing(ctx context.Context) error {
 	if p.plan.State == newCopy {
 		if err := p.create(ctx); err != nil {
+			return err
+		}
+	}
+	if p.plan.State == emptyCollection {
+		if err := p.adopt(ctx); err != nil {
 			return err
 		}
 	}
@@ -176,7 +184,10 @@ func (p *pair) write(ctx context.Context, total int64, deferral vector.Deferral)
 	show.close(err == nil)
 	p.plan.Written += int64(stats.Documents)
 	if failed, is := errors.AsType[*vector.LoadError](err); is {
-		return failed.Err
+		err = failed.Err
+	}
+	if errors.Is(err, vector.ErrInvalid) {
+		return fmt.Errorf("%w; if that names a point, correct or delete it at the source", err)
 	}
 	return err
 }
@@ -185,16 +196,15 @@ func (p *pair) pointsToWrite(ctx context.Context) documents {
 	return func(yield func(document, error) bool) {
 		err := p.toWrite.each(func(batch idBatch) error {
 			from, _ := p.sides(batch.Key)
-			points, err := from.get(ctx, batch.IDs)
-			if err != nil {
-				return fmt.Errorf("at the source: %w; --page-size makes the requests smaller", err)
-			}
-			for i := range points {
-				points[i].shardKey = p.keys[batch.Key]
-				p.from.noteRounding(points[i].Payload)
-			}
-			if !yieldAll(points, yield) {
-				return errLoadEnded
+			for one, err := range from.get(ctx, batch.IDs) {
+				if err != nil {
+					return fmt.Errorf("at the source: %w; --page-size makes the requests smaller", err)
+				}
+				one.shardKey = p.keys[batch.Key]
+				p.from.noteRounding(one.Payload)
+				if !yield(one, nil) {
+					return errLoadEnded
+				}
 			}
 			return nil
 		})
@@ -207,13 +217,14 @@ func (p *pair) pointsToWrite(ctx context.Context) documents {
 // deleteSurplus asks the source once more, by id, and spares the points that it has.
 func (p *pair) deleteSurplus(ctx context.Context, batch idBatch) error {
 	from, to := p.sides(batch.Key)
-	present, err := from.get(ctx, batch.IDs)
-	if err != nil {
-		return fmt.Errorf("at the source: %w", err)
+	present := map[vector.ID]bool{}
+	for one, err := range from.get(ctx, batch.IDs) {
+		if err != nil {
+			return fmt.Errorf("at the source: %w", err)
+		}
+		present[one.ID] = true
 	}
-	absent := slices.DeleteFunc(batch.IDs, func(id vector.ID) bool {
-		return slices.ContainsFunc(present, func(one document) bool { return one.ID == id })
-	})
+	absent := slices.DeleteFunc(batch.IDs, func(id vector.ID) bool { return present[id] })
 	p.plan.Deleted += int64(len(absent))
 	return to.c.Delete(ctx, absent...)
 }
@@ -221,15 +232,7 @@ func (p *pair) deleteSurplus(ctx context.Context, batch idBatch) error {
 // recheck reads points back from both sides, so that the verdict rests on what is stored.
 func (p *pair) recheck(ctx context.Context, batch idBatch) error {
 	from, to := p.sides(batch.Key)
-	originals, err := from.get(ctx, batch.IDs)
-	if err != nil {
-		return fmt.Errorf("at the source: %w", err)
-	}
-	copies, err := to.get(ctx, batch.IDs)
-	if err != nil {
-		return fmt.Errorf("at the destination: %w", err)
-	}
-	return diffPoints(vector.Each(originals), vector.Each(copies), p.from.dense(), func(d difference) error {
+	return diffPoints(from.get(ctx, batch.IDs), to.get(ctx, batch.IDs), p.from.dense(), func(d difference) error {
 		p.plan.add(d, p.keys[batch.Key])
 		return nil
 	})

@@ -32,8 +32,14 @@ type collectionPlan struct {
 	Kept    string `json:"kept,omitempty"`
 	Written int64  `json:"written"`
 	Deleted int64  `json:"deleted"`
+	// RecordedAddress is the other --target from which a foreign collection was copied.
+	RecordedAddress string `json:"recorded_address,omitempty"`
+	// Rounded names the fields whose large integers may differ without the comparison seeing it.
+	Rounded []string `json:"rounded_fields,omitempty"`
+	// Settings are the lines of changedSettings.
+	Settings []string `json:"settings,omitempty"`
 
-	movesAlias bool
+	movesAlias, named bool
 }
 
 func (p collectionPlan) differs() bool { return p.Missing+p.Changed+p.Surplus > 0 || len(p.Lacks) > 0 }
@@ -57,10 +63,31 @@ func (r migrationReport) err() error {
 }
 
 func (r migrationReport) String() string {
-	if r.Equal {
-		return r.table() + "both sides are equal\n"
+	if !r.Equal {
+		return r.table()
 	}
-	return r.table()
+	verdict := "both sides are equal"
+	for _, p := range r.Collections {
+		for _, field := range p.Rounded {
+			verdict += fmt.Sprintf(", except for the field %s of %s", field, p.Collection)
+		}
+	}
+	return r.table() + verdict + "\n"
+}
+
+// warningOfMany returns "" for a plan with few new collections. Each shard takes dozens of memory maps on each of its peers.
+func (r migrationReport) warningOfMany() string {
+	created := 0
+	for _, p := range r.Collections {
+		if p.State == newCopy {
+			created++
+		}
+	}
+	if created <= 100 {
+		return ""
+	}
+	return fmt.Sprintf("WARNING: %d new collections can crash a server by exhausting its memory maps; "+
+		"give small collections --shards 1, and raise vm.max_map_count on the nodes", created)
 }
 
 func (r migrationReport) table() string {
@@ -92,6 +119,9 @@ func (p collectionPlan) remarks() (remarks []string) {
 	}
 	if len(p.Lacks) > 0 {
 		remarks = append(remarks, "the destination lacks "+strings.Join(p.Lacks, ", "))
+	}
+	if p.RecordedAddress != "" {
+		remarks = append(remarks, "it was copied from --target "+p.RecordedAddress+"; use that address, or --into-existing for another one of the same peers")
 	}
 	if p.Doubt != "" {
 		remarks = append(remarks, p.Doubt)

@@ -13,7 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// migrationRecord is stored in the metadata of a copy, by the request that creates it.
+// migrationRecord is stored in the metadata of a copy, before it gets its first point.
 type migrationRecord struct {
 	// Address and Peers identify the source. An address such as localhost:6334 can lead to another server tomorrow.
 	Address string   `json:"address"`
@@ -33,9 +33,11 @@ const (
 	finishedCopy   copyState = "finished"
 	// foreignCollection has the same name, but was not created from this source.
 	foreignCollection copyState = "foreign"
+	// emptyCollection is a foreign one without points, which this run makes a copy.
+	emptyCollection copyState = "empty"
 )
 
-func (s copyState) needsCopy() bool { return s == newCopy || s == unfinishedCopy }
+func (s copyState) needsCopy() bool { return s != finishedCopy && s != foreignCollection }
 
 // stateOf judges an existing collection by its record, which may be nil.
 func stateOf(stored *migrationRecord, source migrationRecord) copyState {
@@ -58,15 +60,32 @@ func shareAPeer(a, b []string) bool {
 // consent holds the flags that allow a migration to overwrite and delete.
 type consent struct{ yes, deleteSurplus, intoExisting bool }
 
+// stateOf also accepts another address of the source, if a peer shows that it is the same one.
+func (c consent) stateOf(stored *migrationRecord, source migrationRecord) copyState {
+	if c.intoExisting && stored != nil && shareAPeer(stored.Peers, source.Peers) {
+		source.Address = stored.Address
+	}
+	return stateOf(stored, source)
+}
+
+func (c consent) mayAdopt(state copyState) bool {
+	return state == foreignCollection && c.intoExisting && c.yes
+}
+
 // allows refuses a whole plan if one of its changes needs a flag. Even a missing point does: applications may have
 // deleted it after the switch.
 func (c consent) allows(plan migrationReport) error {
+	afterFirstPass := slices.ContainsFunc(plan.Collections, func(p collectionPlan) bool { return p.State == finishedCopy })
 	for _, p := range plan.Collections {
+		mayBeDropped := afterFirstPass && p.State == newCopy && !p.named
 		changesExisting := !p.State.needsCopy() && p.differs()
 		switch {
 		case changesExisting && p.State == foreignCollection && !c.intoExisting:
 			return fmt.Errorf("nothing was changed: collection %s of the destination was not created from this server under this address; "+
 				"check that --target is the source and --to the destination, and then name only other collections, or write into it with --into-existing --yes", p.Collection)
+		case mayBeDropped && !c.yes:
+			return fmt.Errorf("nothing was changed: the destination has finished copies, but no collection %s, which may have been "+
+				"dropped after the switch; to copy it, name it or add --yes", p.Collection)
 		case (changesExisting || p.movesAlias) && !c.yes:
 			return fmt.Errorf("nothing was changed: collection %s differs; --yes makes the destination follow the source, "+
 				"which undoes what applications have written to the destination", p.Collection)

@@ -2,6 +2,8 @@ package command
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -108,4 +110,50 @@ func TestOnlyNormalizingMayRoundAVector(t *testing.T) {
 	assert.False(t, sameStoredVector(original, [][]float32{{0.6001, 0.8}}, cosine))
 	assert.False(t, sameStoredVector(original, [][]float32{{0.6000001, 0.8}}, roundingOf(&qdrant.VectorParams{Distance: qdrant.Distance_Dot})))
 	assert.False(t, sameStoredVector(original, nil, cosine))
+}
+
+func TestAnotherAddressNeedsTheFlagAndASharedPeer(t *testing.T) {
+	for name, c := range map[string]struct {
+		intoExisting  bool
+		stored, peers []string
+		want          copyState
+	}{
+		"both":          {true, []string{"1"}, []string{"1"}, finishedCopy},
+		"no flag":       {false, []string{"1"}, []string{"1"}, foreignCollection},
+		"another peer":  {true, []string{"1"}, []string{"2"}, foreignCollection},
+		"unknown peers": {true, nil, nil, foreignCollection},
+	} {
+		stored := &migrationRecord{Address: "laptop:6334", Peers: c.stored, Finished: true}
+		assert.Equal(t, c.want, consent{intoExisting: c.intoExisting}.stateOf(stored, migrationRecord{Address: "pod:6334", Peers: c.peers}), name)
+	}
+}
+
+func TestAdoptionNeedsBothFlags(t *testing.T) {
+	for flags, want := range map[consent]bool{{yes: true}: false, {intoExisting: true}: false, {yes: true, intoExisting: true}: true} {
+		assert.Equal(t, want, flags.mayAdopt(foreignCollection), flags)
+		assert.False(t, flags.mayAdopt(finishedCopy), flags)
+	}
+}
+
+func TestADroppedCopyReturnsOnlyOnRequest(t *testing.T) {
+	beside := func(named bool) migrationReport {
+		return reportOf([]collectionPlan{{State: finishedCopy}, {State: newCopy, named: named}})
+	}
+	assert.ErrorContains(t, consent{}.allows(beside(false)), "dropped after the switch")
+	assert.NoError(t, consent{}.allows(beside(true)))
+	assert.NoError(t, consent{yes: true}.allows(beside(false)))
+}
+
+func TestManyNewCollectionsGetAWarning(t *testing.T) {
+	plans := slices.Repeat([]collectionPlan{{State: newCopy}}, 101)
+	assert.Regexp(t, "--shards 1.*vm.max_map_count", reportOf(plans).warningOfMany())
+	assert.Empty(t, reportOf(plans[1:]).warningOfMany())
+}
+
+func TestOnlyTheLastBitsOfAFractionMayDiffer(t *testing.T) {
+	nested := func(value any) any { return map[string]any{"a": []any{value}} }
+	assert.True(t, samePayloadValue(nested(3e-12), nested(math.Nextafter(3e-12, 1))))
+	assert.False(t, samePayloadValue(nested(1798761600.00001), nested(1798761600.00002)))
+	assert.False(t, samePayloadValue(nested(int64(1<<60)), nested(int64(1<<60+1))))
+	assert.False(t, samePayloadValue(nested(0.0), nested(nil)))
 }

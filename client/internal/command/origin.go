@@ -21,6 +21,10 @@ type origin struct {
 	info   vector.Info
 	filter vector.Filter
 	definition
+	// pageSize is the most points in a page.
+	pageSize int
+	// rounded has the fields in which gRPC may have rounded an integer.
+	rounded []string
 }
 
 func openOrigin(ctx context.Context, s *settings, db *vector.DB, name, filter string) (o *origin, err error) {
@@ -54,17 +58,6 @@ func (o *origin) losesPrecision() bool {
 	return false
 }
 
-// pageSize lowers the default of --page-size for multi-vectors, of which one may have a megabyte.
-func (o *origin) pageSize(size int) int {
-	const ofMultiVectors = 16
-	for _, params := range o.dense() {
-		if params.GetMultivectorConfig() != nil && !o.s.flags.Changed("page-size") {
-			return ofMultiVectors
-		}
-	}
-	return size
-}
-
 // reporter shows the progress. The total is an estimate if the collection allows no more.
 func (o *origin) reporter(ctx context.Context, name string, done int) (*reporter, error) {
 	var options []vector.Option
@@ -88,11 +81,12 @@ type cursor struct {
 // through all returns only one of the points that have the same id.
 func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option) iter.Seq2[[]document, error] {
 	return func(yield func([]document, error) bool) {
+		sizes := newPager(o.pageSize)
 		for keys := o.keys(); at.Key < len(keys); {
 			var page vector.Page[document]
 			from, err := vector.ParseID(cmp.Or(at.Next, "0"))
 			if err == nil {
-				page, err = ofShardKey(o.c, keys[at.Key]).Page(ctx, o.filter, append(slices.Clip(options), vector.From(from))...)
+				page, err = sizes.page(ctx, ofShardKey(o.c, keys[at.Key]), o.filter, from, options)
 			}
 			if err != nil {
 				yield(nil, err)
@@ -116,7 +110,8 @@ func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option
 
 func (o *origin) noteRounding(payload map[string]any) {
 	for name, value := range payload {
-		if mayBeRounded(value) {
+		if mayBeRounded(value) && !slices.Contains(o.rounded, name) {
+			o.rounded = append(o.rounded, name)
 			o.s.noteOnce("field %s has numbers above 2^63-1: the server rounds such integers over gRPC, so store them as text", name)
 		}
 	}

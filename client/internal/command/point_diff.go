@@ -129,7 +129,23 @@ func samePoint(original, copied document, dense map[string]*qdrant.VectorParams)
 			return false
 		}
 	}
-	return maps.EqualFunc(original.Payload, copied.Payload, reflect.DeepEqual)
+	return maps.EqualFunc(original.Payload, copied.Payload, samePayloadValue)
+}
+
+// samePayloadValue allows for the last bits of a fraction, which the server may change whenever it parses one.
+func samePayloadValue(original, copied any) bool {
+	switch a := original.(type) {
+	case float64:
+		b, is := copied.(float64)
+		return is && math.Abs(a-b) <= 1e-15*math.Abs(a)
+	case []any:
+		b, is := copied.([]any)
+		return is && slices.EqualFunc(a, b, samePayloadValue)
+	case map[string]any:
+		b, is := copied.(map[string]any)
+		return is && maps.EqualFunc(a, b, samePayloadValue)
+	}
+	return reflect.DeepEqual(original, copied)
 }
 
 // roundingOf returns by which share a number may change when the server normalizes a vector once more.

@@ -1,0 +1,56 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/metadata"
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// considerAdoption lets an empty collection, such as a declared one, become a copy.
+func (p *pair) considerAdoption(ctx context.Context) error {
+	if !p.m.mayAdopt(p.plan.State) {
+		return nil
+	}
+	peers, err := peersOf(ctx, p.to.db, p.to.name)
+	if err != nil || shareAPeer(peers, p.record.Peers) { // it may be the source, which is only read
+		return err
+	}
+	empty, err := p.to.isEmpty(ctx)
+	if empty {
+		p.plan.State = emptyCollection
+	}
+	return err
+}
+
+// adopt counts again, because other collections may have been copied for hours since the plan.
+func (p *pair) adopt(ctx context.Context) error {
+	empty, err := p.to.isEmpty(ctx)
+	if err != nil {
+		return err
+	}
+	if !empty {
+		return errors.New("another client has written to it at the destination meanwhile")
+	}
+	p.plan.State = unfinishedCopy
+	return metadata.Write(ctx, p.to.db.Raw(), p.to.name, metadata.Migration, p.record)
+}
+
+// isEmpty is false where no exact count can show it.
+func (d *destination) isEmpty(ctx context.Context) (bool, error) {
+	info, err := d.c.Info(ctx)
+	if err != nil {
+		return false, fmt.Errorf("at the destination: %w", err)
+	}
+	if strictmode.RefusesExact(info.Raw) || doubtOf(info.Raw) != "" {
+		return false, nil
+	}
+	points, err := d.c.Count(ctx, vector.Filter{})
+	if err != nil {
+		return false, fmt.Errorf("at the destination: %w", err)
+	}
+	return points == 0, nil
+}
