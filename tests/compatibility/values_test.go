@@ -16,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -35,7 +36,7 @@ func TestValuesFiles(t *testing.T) {
 			profile, below := string(read(t, file)), shepherdImage
 			if slices.Contains(overlaysOfProduction, filepath.Base(file)) {
 				production := chart.Values(t, string(read(t, record, "values/values-prod.yaml")))
-				merged, err := yaml.Marshal(chart.Merge(production, chart.Values(t, shepherdImage)))
+				merged, err := yaml.Marshal(helmvalues.Merge(production, chart.Values(t, shepherdImage)))
 				require.NoError(t, err)
 				below = string(merged)
 			}
@@ -43,7 +44,7 @@ func TestValuesFiles(t *testing.T) {
 
 			stored := *chart.Loaded(t)
 			stored.Values = chart.Values(t, string(read(t, record, "defaults.yaml")))
-			config := chart.Merge(chart.Values(t, below), chart.Values(t, profile))
+			config := helmvalues.Merge(chart.Values(t, below), chart.Values(t, profile))
 			values, err := chartutil.ToRenderValues(&stored, config, chartutil.ReleaseOptions{Name: chart.Release, Namespace: chart.Namespace, IsUpgrade: true}, chartutil.DefaultCapabilities)
 			require.NoError(t, err, file)
 			files, err := engine.Render(&stored, values)
@@ -85,7 +86,7 @@ func TestEarlierSpellings(t *testing.T) {
 			continue
 		}
 		beside := func(other string) string {
-			text, err := json.Marshal(chart.Merge(chart.Values(t, c.old), chart.Values(t, other)))
+			text, err := json.Marshal(helmvalues.Merge(chart.Values(t, c.old), chart.Values(t, other)))
 			require.NoError(t, err)
 			return string(text)
 		}

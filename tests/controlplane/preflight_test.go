@@ -23,6 +23,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
@@ -109,7 +110,7 @@ func TestThePreflightWritesValuesThatInstall(t *testing.T) {
 			require.NoError(t, err)
 			_, err = releases.Install(t.Context(), "q", chart.Loaded(t), values)
 			require.ErrorContains(t, err, "use `make install", "Helm sees the cluster, and refuses the name under .invalid")
-			_, err = releases.Install(t.Context(), "q", chart.Loaded(t), chart.Merge(values, chart.Values(t, "shepherd: {image: {repository: r}}")))
+			_, err = releases.Install(t.Context(), "q", chart.Loaded(t), helmvalues.Merge(values, chart.Values(t, "shepherd: {image: {repository: r}}")))
 			require.NoError(t, err)
 			require.NoError(t, client.WaitRollout(t.Context(), "default", "q-qdrant", 3, timeouts.Patience))
 

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
@@ -141,7 +142,7 @@ func scenario(t *testing.T, file string, more ...string) map[string]any {
 	t.Helper()
 	values := chart.Values(t, localValues, chart.Layers(file)...)
 	for _, text := range more {
-		values = chart.Merge(values, chart.Values(t, text))
+		values = helmvalues.Merge(values, chart.Values(t, text))
 	}
 	return values
 }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -165,7 +166,7 @@ func TestTurningAutoscalingOff(t *testing.T) {
 	d.awaitReady(t, 5)
 	old := d.revision(t, 1).Config
 	assert.ErrorContains(t, d.upgrade(t, s.with(t, "{shepherd: {enabled: false}, guard: {enabled: false}}")), "replicas: the autoscaler has set 5 pods")
-	assert.Equal(t, []int32{5}, d.replicasDuring(t, func() { require.NoError(t, d.upgrade(t, chart.Merge(old, chart.Values(t, "replicas: 5")))) }))
+	assert.Equal(t, []int32{5}, d.replicasDuring(t, func() { require.NoError(t, d.upgrade(t, helmvalues.Merge(old, chart.Values(t, "replicas: 5")))) }))
 	assert.Equal(t, []int32{5, 3}, d.replicasDuring(t, func() { require.NoError(t, d.upgrade(t, old)) }))
 	d.awaitReady(t, 3)
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -69,7 +70,7 @@ func TestEveryOfficialNameIsRefusedWithOurs(t *testing.T) {
 	require.NoError(t, yaml.Unmarshal(table, &remedies))
 	all := map[string]any{}
 	for path := range remedies {
-		all = chart.Merge(all, chart.Values(t, valuesAt(t, path, false)))
+		all = helmvalues.Merge(all, chart.Values(t, valuesAt(t, path, false)))
 	}
 	text, err := yaml.Marshal(all)
 	require.NoError(t, err)

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/preflight"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
@@ -117,7 +118,7 @@ func TestNullRemovesAnEntryFromEveryMapOfStrings(t *testing.T) {
 	nulls := map[string]any{}
 	for _, key := range declared(t) {
 		if key.Type == "labels" || key.Type == "annotations" || key.Type == "strings" {
-			nulls = chart.Merge(nulls, chart.Values(t, valuesAt(t, key.Path, map[string]any{"removed": nil})))
+			nulls = helmvalues.Merge(nulls, chart.Values(t, valuesAt(t, key.Path, map[string]any{"removed": nil})))
 		}
 	}
 	require.Contains(t, nulls, "storageClass")

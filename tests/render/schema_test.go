@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
@@ -506,7 +507,7 @@ func rendered(t *testing.T, layers ...string) string {
 	t.Helper()
 	values := map[string]any{}
 	for _, layer := range layers {
-		values = chart.Merge(values, chart.Values(t, layer))
+		values = helmvalues.Merge(values, chart.Values(t, layer))
 	}
 	merged, err := yaml.Marshal(values)
 	require.NoError(t, err)

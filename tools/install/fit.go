@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/preflight"
 )
 
@@ -70,7 +71,7 @@ func (p plan) withFile(file string) (plan, error) {
 		return p, err
 	}
 	p.files = append(slices.Clone(p.files), file)
-	p.values = preflight.Merge(p.values, values)
+	p.values = helmvalues.Merge(p.values, values)
 	p.settings, err = p.values.Settings()
 	return p, err
 }

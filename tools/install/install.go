@@ -34,6 +34,9 @@ type installer struct {
 func (i installer) run(ctx context.Context) error {
 	p, err := i.plan(ctx)
 	if err != nil {
+		for _, part := range p.ignored { // it may be the cause
+			fmt.Println("WARNING:", part)
+		}
 		return err
 	}
 	fmt.Print("\n" + p.text(i.options, i.cluster))
@@ -111,6 +114,7 @@ func (i installer) chooseValues(ctx context.Context) (plan, error) {
 	if err != nil {
 		return p, err
 	}
+	p.ignored = preflight.IgnoredParts(p.files...)
 	p.values = valuesToInstall(existing, ofFiles)
 	p.server, err = describeServer("charts/qdrant/Chart.yaml", p.values)
 	if err != nil {

@@ -304,3 +304,13 @@ func TestWhichChartsAreUpgraded(t *testing.T) {
 		assertRefusal(t, checkChart("q", parse[metadata](t, text)), want, text)
 	}
 }
+
+func TestThePlanNamesABlockThatIsIgnored(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "mine.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("backup: {enabled: true}\nbackup: {parallel: 2}\n"), 0o600))
+	_, err := preflight.ReadValues(file)
+	require.NoError(t, err)
+	text := plan{existing: &release{}, ignored: preflight.IgnoredParts(file)}.text(options{}, kubeContext{})
+	assert.Regexp(t, "WARNING .*mine.yaml: backup is in lines 1 and 2", text)
+}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/preflight"
 )
 
@@ -27,7 +28,7 @@ func valuesToInstall(existing *release, ofFiles preflight.Values) preflight.Valu
 	if existing != nil {
 		values = existing.values
 	}
-	values = preflight.Merge(values, ofFiles)
+	values = helmvalues.Merge(values, ofFiles)
 	shepherd, _ := values["shepherd"].(map[string]any)
 	image, _ := shepherd["image"].(map[string]any)
 	if image == nil {
@@ -179,6 +180,8 @@ type plan struct {
 	keys             keysPlan
 	reusedClaims     int
 	server           string
+	// ignored are the parts of the files that have no effect.
+	ignored []string
 }
 
 func (p plan) text(o options, cluster kubeContext) string {
@@ -190,6 +193,9 @@ func (p plan) text(o options, cluster kubeContext) string {
 	line("publish", fmt.Sprintf("the chart, and shepherd for %s, to %s", strings.Join(p.platforms, " and "), o.registry))
 	line("Qdrant", p.server)
 	line("API keys", p.keys.text)
+	for _, part := range p.ignored {
+		line("WARNING", part)
+	}
 	if p.reusedClaims > 0 {
 		line("data", fmt.Sprintf("reuses %d claims of an earlier release", p.reusedClaims))
 	}

@@ -36,6 +36,9 @@ func (o *preflightOptions) run(ctx context.Context, s *session, _ []string) erro
 	if err != nil {
 		return err
 	}
+	for _, warning := range preflight.IgnoredParts(o.files...) {
+		_, _ = fmt.Fprintln(s.Err, "WARNING:", warning)
+	}
 	cluster, err := observeForPreflight(ctx, cmp.Or(s.kubectl, &o.kubectlFlags))
 	if err != nil {
 		return err

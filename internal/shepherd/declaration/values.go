@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // This file reads values files as Helm does.
@@ -27,21 +28,9 @@ func Merge(merged, text []byte) ([]byte, error) {
 		if json.Unmarshal(asJSON, &over) != nil {
 			return nil, errors.New("it is no map of values")
 		}
-		mergeInto(values, over)
+		values = helmvalues.Merge(values, over)
 	}
 	return json.Marshal(values)
-}
-
-func mergeInto(values, over map[string]any) {
-	for key, value := range over {
-		earlier, wasMap := values[key].(map[string]any)
-		later, isMap := value.(map[string]any)
-		if wasMap && isMap {
-			mergeInto(earlier, later)
-		} else {
-			values[key] = value
-		}
-	}
 }
 
 // secondDocument matches content on both sides of a separator. The parser would ignore the second part.

@@ -7,6 +7,8 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 func checkMetricsServer(s Settings, c Cluster) *Finding {
@@ -134,7 +136,7 @@ func labelsFor(p Prometheus, s Settings, c Cluster) (values Values, possible boo
 			return nil, false
 		}
 		if len(missing) > 0 {
-			values = Merge(values, nested("metrics."+object.labelsKey+".labels", missing))
+			values = helmvalues.Merge(values, nested("metrics."+object.labelsKey+".labels", missing))
 		}
 	}
 	return values, true

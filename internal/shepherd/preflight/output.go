@@ -6,6 +6,8 @@ import (
 	"text/tabwriter"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // Text returns the findings as a table.
@@ -67,7 +69,7 @@ func (r Report) ValuesFile() (string, error) {
 	var fitted Values
 	comments := map[string]string{}
 	for _, f := range r.Findings {
-		fitted = Merge(fitted, f.Values)
+		fitted = helmvalues.Merge(fitted, f.Values)
 		for section := range f.Values {
 			comments[section] += f.comment()
 		}

@@ -5,6 +5,8 @@ package preflight
 import (
 	"fmt"
 	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // Status says whether the cluster meets a need.
@@ -47,7 +49,7 @@ func (f *Finding) remedy(format string, args ...any) *Finding {
 
 // set adds a value to those that fit the cluster. The keys of the path are separated by dots.
 func (f *Finding) set(path string, value any) *Finding {
-	f.Values = Merge(f.Values, nested(path, value))
+	f.Values = helmvalues.Merge(f.Values, nested(path, value))
 	return f
 }
 
@@ -105,7 +107,7 @@ func Check(values Values, cluster Cluster) (Report, error) {
 		}
 		found.Need = c.need
 		report.Findings = append(report.Findings, *found)
-		values = Merge(values, found.Values)
+		values = helmvalues.Merge(values, found.Values)
 	}
 	return report, nil
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 const root = "../../../"
@@ -50,13 +52,13 @@ func hardened(t *testing.T, more string) Values {
 	t.Helper()
 	values, err := ReadValues(root+"values/values-prod.yaml", root+"values/values-hardened.yaml", root+"values/values-low-latency.yaml")
 	require.NoError(t, err)
-	return Merge(values, parse[Values](t, more))
+	return helmvalues.Merge(values, parse[Values](t, more))
 }
 
 // clusterWith returns completeEKS with other fields.
 func clusterWith(t *testing.T, fields string) Cluster {
 	t.Helper()
-	text, err := yaml.Marshal(Merge(parse[Values](t, completeEKS), parse[Values](t, fields)))
+	text, err := yaml.Marshal(helmvalues.Merge(parse[Values](t, completeEKS), parse[Values](t, fields)))
 	require.NoError(t, err)
 	return parse[Cluster](t, string(text))
 }
@@ -298,7 +300,7 @@ func TestTheValuesFileMeetsWhatItCanAndHidesNoProtection(t *testing.T) {
 			continue
 		}
 		assert.Contains(t, file, "\n# "+c.need+": ", name)
-		_, again := check(t, Merge(values, fitted), cluster)
+		_, again := check(t, helmvalues.Merge(values, fitted), cluster)
 		assert.Nil(t, again[c.need].Values, name)
 	}
 }

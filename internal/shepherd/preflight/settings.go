@@ -10,6 +10,8 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // defaults are those of the chart for the keys of Settings. A test compares them with values.yaml.
@@ -120,7 +122,7 @@ func (v Values) Settings() (Settings, error) {
 	if err := yaml.Unmarshal([]byte(defaults), &base); err != nil {
 		return Settings{}, fmt.Errorf("reading the defaults: %w", err)
 	}
-	text, err := json.Marshal(Merge(base, withoutEmptyTexts(withoutNulls(v), base)))
+	text, err := json.Marshal(helmvalues.Merge(base, withoutEmptyTexts(withoutNulls(v), base)))
 	if err != nil {
 		return Settings{}, fmt.Errorf("reading the values: %w", err)
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // Values are values of the chart, as Helm reads them from files.
@@ -26,24 +28,23 @@ func ReadValues(files ...string) (Values, error) {
 		if err := yaml.Unmarshal(text, &values); err != nil {
 			return nil, fmt.Errorf("reading the values in %s: %w", file, err)
 		}
-		merged = Merge(merged, values)
+		merged = helmvalues.Merge(merged, values)
 	}
 	return merged, nil
 }
 
-// Merge merges as Helm merges files: maps key by key, and anything else as a whole. It changes neither argument.
-func Merge(base, over map[string]any) map[string]any {
-	merged := map[string]any{}
-	maps.Copy(merged, base)
-	for key, value := range over {
-		below, belowIsMap := merged[key].(map[string]any)
-		above, aboveIsMap := value.(map[string]any)
-		if belowIsMap && aboveIsMap {
-			value = Merge(below, above)
+// IgnoredParts names what ReadValues drops from the files, as Helm does.
+func IgnoredParts(files ...string) (warnings []string) {
+	for _, file := range files {
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a pipe cannot be read twice
+			continue
 		}
-		merged[key] = value
+		text, _ := os.ReadFile(file) // ReadValues reports the error
+		for _, part := range helmvalues.Ignored(text) {
+			warnings = append(warnings, file+": "+part)
+		}
 	}
-	return merged
+	return warnings
 }
 
 func nested(path string, value any) map[string]any {

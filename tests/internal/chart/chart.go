@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 const (
@@ -207,7 +208,7 @@ func Values(t testing.TB, text string, files ...string) map[string]any {
 		values := map[string]any{}
 		// Duplicate keys are mistakes of the test; Helm would take the last one in silence.
 		require.NoError(t, yaml.UnmarshalStrict([]byte(layer), &values), "reading values:\n%s", layer)
-		merged = overlay(merged, values)
+		merged = helmvalues.Merge(merged, values)
 	}
 	return merged
 }
@@ -215,9 +216,9 @@ func Values(t testing.TB, text string, files ...string) map[string]any {
 // values are the layers of a render below the given text.
 func (r render) values(t testing.TB, text string) map[string]any {
 	t.Helper()
-	values := overlay(Values(t, r.below), Values(t, text, r.layers...))
+	values := helmvalues.Merge(Values(t, r.below), Values(t, text, r.layers...))
 	if r.published {
-		values = overlay(Values(t, published), values)
+		values = helmvalues.Merge(Values(t, published), values)
 	}
 	return values
 }
@@ -246,21 +247,6 @@ func shepherdImage(t testing.TB, values map[string]any) string {
 		return fmt.Sprintf("%v:%v", repository, tag)
 	}
 	return fmt.Sprintf("%v:%v", repository, strings.ReplaceAll(Loaded(t).Metadata.Version, "+", "_"))
-}
-
-// overlay merges as the helm command merges several values files: maps key by key, anything else as a whole.
-func overlay(base, over map[string]any) map[string]any {
-	merged := maps.Clone(base)
-	for key, value := range over {
-		if below, ok := merged[key].(map[string]any); ok {
-			if above, ok := value.(map[string]any); ok {
-				merged[key] = overlay(below, above)
-				continue
-			}
-		}
-		merged[key] = value
-	}
-	return merged
 }
 
 // ValuesFiles returns the names of the files in values/, sorted.
@@ -334,9 +320,6 @@ func newRender(options []Option) render {
 	}
 	return r
 }
-
-// Merge merges values over others like the helm command does with several values files.
-func Merge(base, over map[string]any) map[string]any { return overlay(base, over) }
 
 // Join returns the text of all templates in one piece.
 func Join(files map[string]string) string {

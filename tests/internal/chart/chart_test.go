@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 )
 
 // Everything that an invariant reads is in this render.
@@ -137,7 +139,7 @@ func TestDocuments(t *testing.T) {
 
 func TestValuesMergeAsHelmDoes(t *testing.T) {
 	t.Parallel()
-	merged := Merge(Values(t, `{a: {b: 1, c: [1, 2]}, d: {e: 1}, f: 1}`), Values(t, `{a: {c: [3], g: 2}, d: null, f: {h: 1}}`))
+	merged := helmvalues.Merge(Values(t, `{a: {b: 1, c: [1, 2]}, d: {e: 1}, f: 1}`), Values(t, `{a: {c: [3], g: 2}, d: null, f: {h: 1}}`))
 	assert.Equal(t, Values(t, `{a: {b: 1, c: [3], g: 2}, d: null, f: {h: 1}}`), merged)
 }
 
