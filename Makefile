@@ -5,7 +5,9 @@ SHELL := /bin/bash -euo pipefail
 .SUFFIXES:
 .DEFAULT_GOAL := help
 
+$(if $(word 2,$(CURDIR)),$(error make cannot work in a path with a space: move the clone out of "$(CURDIR)"))
 BIN := $(CURDIR)/bin
+progress := $(CURDIR)/scripts/progress.sh
 export PATH := $(BIN):$(PATH)
 
 # The toolchain line of go.mod names the Go patch release with the latest fixes of the standard library. An older Go
@@ -90,6 +92,7 @@ help: ## Show this list.
 
 .PHONY: install plugin up down compose-up compose-down
 install: preflight-install $(BIN)/.helm-$(HELM_VERSION) ## Check the cluster of the current context, then publish, install or upgrade, and test: OCI_REGISTRY=registry.example.org/team NAMESPACE=qdrant. VALUES="FILE…" chooses the values, and YES=1 does not ask.
+	@$(progress) "compiling the installer" go build -o /dev/null ./tools/install
 	@go run ./tools/install
 
 PLUGIN_DIR ?= $(or $(shell go env GOBIN),$(firstword $(subst :, ,$(shell go env GOPATH)))/bin)
@@ -98,7 +101,7 @@ plugin: ## Install `kubectl shepherd` into PLUGIN_DIR, by default the directory 
 	@[ "$$(command -v kubectl-shepherd)" -ef "$(PLUGIN_DIR)/kubectl-shepherd" ] || echo "kubectl does not find it yet: put $(PLUGIN_DIR) first on your PATH"
 
 up: preflight-up ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (it downloads Qdrant, unless QDRANT_BIN=/path/to/qdrant or QDRANT_DOWNLOAD=0); by default kind if Docker runs. TLS=1 encrypts all connections on kind.
-	@go run ./tools/up
+	@$(progress) "make up is working" go run ./tools/up
 
 down: ## Delete everything that `make up` created.
 	@go run ./tools/up down
@@ -125,8 +128,8 @@ generate: ## Generate the chart's schema and values table from values.yaml, copy
 	go run ./tools/gen
 
 golden: ## Update the rendered manifests in tests/render/testdata. Review the difference.
-	go test -vet=off -run "^$$" ./tests/render
-	go test -vet=off ./tests/render -run Golden -update || git diff --stat -- tests/render/testdata
+	go test -vet=off -run "^$$" ./tests/render/profiles
+	go test -vet=off ./tests/render/profiles -run Golden -update || git diff --stat -- tests/render/testdata
 
 lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION) $(BIN)/.actionlint-$(ACTIONLINT_VERSION) $(VULNDB)/index/db.json ## Check Go, its modules, the chart, the scripts and the workflows.
 	golangci-lint run ./... ./client/...
@@ -139,8 +142,9 @@ lint: $(BIN)/.helm-$(HELM_VERSION) $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION
 	helm lint --strict --quiet --kube-version $(KUBERNETES_VERSION) charts/qdrant -f values/values-prod.yaml -f values/values-hardened.yaml -f values/values-low-latency.yaml
 	helm lint --strict --quiet --kube-version $(KUBERNETES_VERSION) charts/qdrant -f values/values-prod.yaml -f values/values-kind.yaml
 	go run ./tools/suites check
-	# The golden files contain the chart's scripts, except the start script without shepherd.
+	# The golden files contain the chart's scripts, except the start script without shepherd and the standby proxy's.
 	helm template q charts/qdrant --kube-version $(KUBERNETES_VERSION) --set shepherd.enabled=false,guard.enabled=false | go run ./tools/shell - scripts/*.sh .ci/run tests/internal/release/launcher/helm compose/*.yaml tests/render/testdata/*.yaml
+	helm template q charts/qdrant -f values/values-prod.yaml -f values/values-standby.yaml | go run ./tools/shell -
 	actionlint .github/workflows/*.yaml
 
 vulncheck: $(VULNDB)/index/db.json ## Fail if the binaries or the client call code with a known vulnerability. (`make lint` checks module versions only.)
@@ -153,21 +157,21 @@ verify: ## Fail if a generated file is out of date, or if `go install` would not
 
 image: ## Build the shepherd image into dist/shepherd.tar, and load it as $(SHEPHERD_IMAGE) if Docker is running.
 	mkdir -p dist
-	go run ./tools/image -tag $(SHEPHERD_IMAGE) -tarball dist/shepherd.tar
+	@$(progress) "building the image of shepherd" go run ./tools/image -tag $(SHEPHERD_IMAGE) -tarball dist/shepherd.tar
 	@if docker info >/dev/null 2>&1; then docker load --quiet --input dist/shepherd.tar; else echo "Docker is not running: dist/shepherd.tar is not loaded"; fi
 
 package: $(BIN)/.helm-$(HELM_VERSION) ## Package the chart, with the profiles, into dist/.
 	scripts/package.sh dist
 
 publish: preflight-registry package ## Push the images of shepherd and vector, and the chart, to an OCI registry: OCI_REGISTRY=registry.example.org/charts. COSIGN_KEY=file signs them.
-	scripts/publish.sh "$(OCI_REGISTRY)"
+	@$(progress) "compiling and publishing" scripts/publish.sh "$(OCI_REGISTRY)"
 
 ##@ Release
 
 VERSION ?=
 RELEASE ?= HEAD
 .PHONY: record-release client-version cross-compile release-artifacts changelog-section registry-login release-programs verify-release scan scan-images
-record-release: ## Record what the commit RELEASE offers, so that `make test` holds later versions to it.
+record-release: ## Record what the commit RELEASE offers, so that `make test-short` holds later versions to it.
 	tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive "$(RELEASE)" | tar -x -C "$$tree"; \
 	TREE=$$tree RELEASE=$$(git show --no-patch --format=%cs-%h "$(RELEASE)^{commit}") go test -tags record -count=1 -timeout 60m -run '^TestRecord$$' ./tests/compatibility
 
@@ -204,14 +208,18 @@ registry-login: ## Log in to OCI_REGISTRY with the environment variables REGISTR
 
 ##@ Test
 
-.PHONY: test test-short test-servers test-all test-unit test-render test-controlplane test-compose test-e2e
+.PHONY: test test-first test-rest test-short test-servers test-all test-unit test-render test-controlplane test-compose test-e2e
 # TestEnvtest links all of Kubernetes once more.
 envtest := $(if $(PACKAGES)$(SHORT),,envtest)
 TESTS_OF_GO := test render controlplane $(envtest)
 gotestsum := $(BIN)/.gotestsum-$(GOTESTSUM_VERSION)
 helm := $(BIN)/.helm-$(HELM_VERSION)
 
-test: $(if $(named),test-all,test-short) ## Run the unit and render tests, without the slow ones. RUN=pattern or PACKAGES selects among those of test-all.
+test: $(if $(named),test-all,test-first) ## Test the chart's profiles, shepherd's plans, backups and the client. RUN=pattern or PACKAGES selects among all tests of test-all.
+
+# The packages of `make test`, the quickest first. They import neither the clientset of Kubernetes nor Parquet, which take minutes to compile.
+FIRST := ./internal/serverversion ./internal/clusterapi ./internal/shepherd/topology ./internal/shepherd/plan ./internal/shepherd/declaration \
+  ./internal/collectionconfig ./internal/compare ./internal/standby ./internal/backup/... ./client/vector/... ./tests/render/profiles
 
 # Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
 # or kubectl. slowtest.Skip marks single tests in the others.
@@ -219,19 +227,30 @@ SLOW := ./tests/gate ./tests/publish ./internal/dev/bench ./tools/bench ./tools/
   ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
-# Prints the packages of the product whose code or tests start a goroutine.
+# Prints those of $$packages that belong to the product, and whose code or tests start a goroutine.
 NOT_PRODUCT := ./tests/... ./tools/... ./docs/... ./internal/dev/... ./internal/testutil/...
-concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(NOT_PRODUCT) $(WITHOUT_RACE))) | \
+concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(NOT_PRODUCT) $(WITHOUT_RACE)) | grep -xF "$$packages") | \
   while read -r package directory; do if grep -qE '^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc)\(' "$$directory"/*.go; then echo "$$package"; fi; done
+# $(call short,NAME,NAME OF THE SECOND RUN,PACKAGES) is one run of `go test -short`. With the race detector, the concurrent
+# packages have a second one to themselves.
+define short
+@echo "compiling and testing; the first time takes several minutes"; packages="$(or $(PACKAGES),$(3))"; raced=$$packages; \
+$(if $(race),$(if $(PACKAGES),,raced=$$($(concurrent)); packages=$$(grep -vxF "$$raced" <<<"$$packages");)) \
+$(call gotest,$(1),-short -timeout 20m $$packages,); \
+$(if $(race),$(call gotest,$(2),-race -short -timeout 20m $$raced,CGO_ENABLED=1);) \
+$(SUMMARY) -note "deeper layers: make test-all (Go only), make test-servers, make test-compose and make test-e2e (Docker)" $(RESULTS)/$(1).json $(if $(race),$(RESULTS)/$(2).json)
+endef
 # Go's test cache skips the packages that an edit cannot affect. It does not know the server, and CI runs what it reports.
-test-short: count := $(if $(filter true,$(CI))$(QDRANT_BIN),-count=1)
-# One run of `go test`. With the race detector, the concurrent packages have a second one to themselves.
-test-short: $(gotestsum)
-	@echo "compiling and testing; the first time takes several minutes"; \
-	raced="$(if $(race),$(or $(PACKAGES),$$($(concurrent))))"; packages="$(or $(PACKAGES),$$($(call except,$(SLOW) $$raced)))"; \
-	$(call gotest,test,-short -timeout 20m $$packages,); \
-	$(if $(race),$(call gotest,race,-race -short -timeout 20m $$raced,CGO_ENABLED=1);) \
-	$(SUMMARY) -note "deeper layers: make test-all (Go only), make test-servers, make test-compose and make test-e2e (Docker)" $(RESULTS)/test.json $(if $(race),$(RESULTS)/race.json)
+test-first test-rest test-short: count := $(if $(filter true,$(CI))$(QDRANT_BIN),-count=1)
+test-first: $(gotestsum)
+	$(call short,test,race,$$(go list -find $(FIRST)))
+	@echo "left out: shepherd's controllers, the command vector, and most tests of the chart and the documents; make test-rest runs them"
+
+test-rest: $(gotestsum) ## Run the unit and render tests that `make test` leaves out, without the slow ones.
+	$(call short,rest,rest-race,$$($(call except,$(SLOW) $(FIRST))))
+
+test-short: $(gotestsum) ## Run the tests of both `make test` and `make test-rest`.
+	$(call short,test,race,$$($(call except,$(SLOW))))
 
 # The tests on real servers that every change must pass, as PACKAGE:TEST.
 ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
@@ -307,23 +326,28 @@ cluster=qdrant-e2e-$$$$-$$RANDOM; export E2E_SHARED_CLUSTER=$${TMPDIR:-/tmp}/$$c
 trap '[ ! -d "$$E2E_SHARED_CLUSTER" ] || kind delete cluster --quiet --name $$cluster --kubeconfig "$$E2E_SHARED_CLUSTER/kubeconfig"; rm -rf "$$E2E_SHARED_CLUSTER"' EXIT;
 endef
 test-e2e: GOTESTSUM_FORMAT := $(or $(GOTESTSUM_FORMAT),testname)
-test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images tools image) ## Run the end-to-end suite core on a kind cluster (SUITE=scaling,losses or SUITE=all runs others, and FROM=name continues there; RUN=pattern runs in the cluster of SUITE; FULL=1 uses 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
+test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images e2e-tools image) ## Run the end-to-end suite core on a kind cluster (SUITE=scaling,losses or SUITE=all runs others, and FROM=name continues there; RUN=pattern runs in the cluster of SUITE; FULL=1 uses 100,000 vectors; KEEP=1 keeps the cluster). Needs Docker.
 	@suites="$(suites)"; $(if $(sharing),$(share_cluster)) \
 	files=; for suite in $$suites; do \
 		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; began=$$SECONDS; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
-		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 90m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),); \
+		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 90m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),$(progress) "compiling and running the suite $$suite"); \
 		counts=$$($(SUMMARY) $(RESULTS)/e2e-$$suite.json 2>/dev/null | tail -n 1) || true; \
 		echo "== suite $$suite ended after $$((SECONDS - began)) s: $$counts"; \
 		files="$$files $(RESULTS)/e2e-$$suite.json"; \
 	done; \
 	$(SUMMARY) -table $$files
 
+# Only the suite basics uses Helm 4 by itself.
+HELM ?=
+.PHONY: e2e-tools
+e2e-tools: cluster-tools $(gotestsum) $(if $(named)$(filter all basics helm4,$(asked) $(HELM)),$(BIN)/helm4)
+
 # The nodes of an existing cluster pull for themselves.
 .PHONY: e2e-images
 e2e-images: preflight-e2e
 	@suites="$(if $(named),,$(suites))"; \
-	[ -n "$${E2E_KUBECONFIG:-}" ] || scripts/images.sh $$suites
+	[ -n "$${E2E_KUBECONFIG:-}" ] || $(progress) "pulling the images" scripts/images.sh $$suites
 
 MINUTES ?= 10
 SEED ?=
@@ -357,7 +381,7 @@ bench-observe: ## Measure and bound the processor time in which shepherd observe
 	go test -run '^$$' -bench '^BenchmarkLook$$' -benchtime 1x ./internal/shepherd/tend
 
 FUZZTIME ?= 60s
-.PHONY: fuzz images programs qdrant-binary e2e-matrix
+.PHONY: fuzz images programs qdrant-binary e2e-matrix runner-space
 fuzz: ## Run each fuzz target for FUZZTIME.
 	scripts/fuzz.sh "$(FUZZTIME)"
 
@@ -369,6 +393,9 @@ programs: ## Install the missing programs of the tests into bin/. Needs micromam
 
 qdrant-binary: preflight-linux preflight-docker ## Copy the server from its image to bin/qdrant, for QDRANT_BIN. Needs Docker.
 	scripts/qdrant-binary.sh $(BIN)/qdrant
+
+runner-space: ## On a runner that GitHub hosts, delete the SDKs of Android and .NET, whose space the tests need. It does nothing elsewhere.
+	@[ "$${RUNNER_ENVIRONMENT:-}" != github-hosted ] || sudo rm -rf /usr/local/lib/android /usr/share/dotnet
 
 e2e-matrix: ## Write the names of the e2e suites as an output of a GitHub workflow.
 	@names=$$(go run ./tools/suites names | awk '{ printf "%s\"%s\"", separator, $$1; separator = "," }'); \
@@ -384,7 +411,7 @@ preflight-%:
 # copies it into the clone.
 define build
 @echo "building $(notdir $(1)); the first time takes several minutes"; began=$$SECONDS; mkdir -p $(BIN) $(dir $(1)); \
-go build -buildvcs=false -ldflags "-s -w $(3)" -o "$(TOOLS_CACHE)/$(notdir $(1))" $(2); \
+$(progress) "building $(notdir $(1))" go build -buildvcs=false -ldflags "-s -w $(3)" -o "$(TOOLS_CACHE)/$(notdir $(1))" $(2); \
 install "$(TOOLS_CACHE)/$(notdir $(1))" $(1); echo "built $(notdir $(1)) in $$((SECONDS - began)) s"
 endef
 

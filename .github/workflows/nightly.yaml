@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache: false}
       - id: suites
         run: make e2e-matrix
   full-size:
@@ -39,7 +39,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false, fetch-depth: 0} # the suite upgrades builds earlier releases
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache-dependency-path: "go.sum\ntests/e2e/suites.yaml"}
+      - run: make runner-space
       - run: make images
       - run: make programs
       - run: make test-e2e
@@ -70,7 +71,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache-dependency-path: "go.sum\ntests/e2e/suites.yaml"}
+      - run: make runner-space
       - run: make images
       - run: make test-e2e
       - if: failure()
@@ -93,7 +95,8 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache-dependency-path: "go.sum\ntests/e2e/suites.yaml"}
+      - run: make runner-space
       - run: make images
       - run: make programs
       - run: make qdrant-binary
@@ -102,6 +105,15 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with: {name: 'newer-servers-${{ strategy.job-index }}', path: artifacts/, if-no-files-found: ignore}
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version-file: go.mod, cache: false}
+      - run: make test-short
   fuzz:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -109,7 +121,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache: false}
       - run: make fuzz FUZZTIME=4m
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
@@ -123,7 +135,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache: false}
       - run: make qdrant-binary
       - run: make programs
       - run: make test-sequences MINUTES=60
@@ -157,7 +169,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
-        with: {go-version-file: go.mod, cache-dependency-path: '**/go.sum'}
+        with: {go-version-file: go.mod, cache: false}
       - run: make release-programs
       - run: make scan
       - if: ${{ !cancelled() }}

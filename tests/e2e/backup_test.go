@@ -116,12 +116,18 @@ func TestBackups(t *testing.T) {
 	}
 }
 
+// requireGateway skips a test that listens on the gateway of kind's network.
+func requireGateway(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	if !c.NodesAreContainers() || c.Relayed() {
+		t.Skip("SKIP: pods reach a server on this machine only on kind with Docker Engine on Linux, without E2E_RELAY and E2E_KUBECONFIG")
+	}
+}
+
 // startBackupStore returns a store that pods can reach, and the values that name it.
 func startBackupStore(t *testing.T, c *cluster.Cluster) (*objectstore.MinIO, string) {
 	t.Helper()
-	if !c.NodesAreContainers() {
-		t.Skip("SKIP: pods reach a store on this machine only where nodes are its containers; unset E2E_KUBECONFIG")
-	}
+	requireGateway(t, c)
 	requireDeclared(t, needs.MinIO)
 	minio := objectstore.Start(t, objectstore.Gateway(t, "kind"))
 	minio.AddUsers(t)

@@ -36,9 +36,7 @@ import (
 // release passes `helm test`, the plugin shows its status, a second run restarts nothing, and no run replaces the keys.
 func TestMakeInstall(t *testing.T) {
 	c := requireCluster(t)
-	if !c.NodesAreContainers() {
-		t.Skip("SKIP: only the nodes of kind can pull from a registry of this machine; unset E2E_KUBECONFIG")
-	}
+	requireGateway(t, c)
 	requireImages(t, c, images.Nginx)
 	root, err := repository.Root()
 	require.NoError(t, err)

@@ -24,8 +24,7 @@ func TestAFailedBuildLeavesNoStampWithMake381(t *testing.T) {
 func TestWhatCannotWorkBuildsNothing(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ command, program, script, says string }{
-		{"test-e2e", "docker", "echo Docker Desktop", "use Docker Engine on Linux"},
-		{"soak", "docker", "echo Debian [name=rootless]", "use Docker Engine on Linux"},
+		{"test-e2e", "docker", "echo permission denied >&2; exit 1", "(permission denied)"},
 		{"test-e2e", "docker", "exit 1", "no Docker engine answers"},
 		{"test-compose", "docker", "exit 1", "no Docker engine answers"},
 		{"images", "docker", "exit 1", "no Docker engine answers"},
@@ -47,6 +46,26 @@ func TestWhatCannotWorkBuildsNothing(t *testing.T) {
 	}
 }
 
+func TestThePreflightOfKind(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		check, instances, clusters string
+		advises                    bool
+		code                       int
+	}{
+		"enough instances":     {check: "e2e", instances: "1024", clusters: "other"},
+		"few":                  {check: "e2e", instances: "128", advises: true},
+		"few, and one is busy": {check: "e2e", instances: "128", clusters: "qdrant-up", advises: true, code: 1},
+		"few, in a second run": {check: "up", instances: "128", clusters: "qdrant-up", advises: true},
+	} {
+		path := programs(t, map[string]string{"sysctl": "echo " + test.instances, "docker": "echo " + test.clusters})
+		code, out := try(t, []string{path, "E2E_KUBECONFIG=", "UP="}, "scripts/preflight.sh", test.check)
+		assert.Equal(t, test.code, code, name)
+		assert.Equal(t, test.advises, strings.Contains(out, "sudo sysctl fs.inotify"), name)
+		assert.Equal(t, code == 0, strings.Contains(out, "usual minutes"), name)
+	}
+}
+
 func TestE2EPullsItsImagesFirst(t *testing.T) {
 	t.Parallel()
 	offline := programs(t, map[string]string{"docker": `[ "$1" = info ]`})
@@ -64,7 +83,7 @@ func runsOf(t *testing.T, arguments ...string) []string {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "log")
 	path := programs(t, map[string]string{"gotestsum": `echo "$* " >>` + log, "docker": "exit 0"})
-	command := []string{"make", "--old-file=tools", "--old-file=image", "gotestsum=", "SUMMARY=:", "BIN=" + t.TempDir(), "RESULTS=" + t.TempDir()}
+	command := []string{"make", "--old-file=e2e-tools", "--old-file=image", "gotestsum=", "SUMMARY=:", "BIN=" + t.TempDir(), "RESULTS=" + t.TempDir()}
 	code, out := try(t, []string{path, "CC=true"}, append(command, arguments...)...)
 	require.Zero(t, code, out)
 	runs, err := os.ReadFile(log)
@@ -74,14 +93,14 @@ func runsOf(t *testing.T, arguments ...string) []string {
 
 func TestWhatMakeTestSelects(t *testing.T) {
 	t.Parallel()
-	runs := runsOf(t, "test")
+	runs := runsOf(t, "test-short")
 	require.Len(t, runs, 1)
 	for _, want := range []string{" -short ", "/tests/render ", "/shepherd/tend ", "/client/vector "} {
 		assert.Contains(t, runs[0], want)
 	}
 	assert.NotContains(t, runs[0], "/tests/gate ")
 
-	split := runsOf(t, "test", "RACE=1")
+	split := runsOf(t, "test-short", "RACE=1")
 	require.Len(t, split, 2)
 	assert.Regexp(t, " -race .*/shepherd/tend ", split[1])
 	assert.NotContains(t, split[1], "/internal/stat ")

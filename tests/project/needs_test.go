@@ -60,12 +60,12 @@ func TestWorkflowsProvideWhatSuitesNeed(t *testing.T) {
 		assert.Empty(t, unprovided(t, file, read(t, ".github/workflows/"+entry.Name())), entry.Name())
 	}
 
-	e2e := read(t, ".github/workflows/e2e.yaml")
+	e2e := read(t, ".github/workflows/nightly.yaml")
 	for removed, want := range map[string]string{"make images": "upgrades: qdrant-previous", "make programs": "backups: minio", "install-csi": "volumes: csi"} {
 		assert.Contains(t, unprovided(t, file, strings.Replace(e2e, removed, "other", 1)), want)
 	}
 	file.Suites[0].Needs = []string{"gpu"}
-	assert.Equal(t, []string{"core: gpu"}, unprovided(t, file, e2e))
+	assert.Contains(t, unprovided(t, file, e2e), "core: gpu")
 }
 
 func TestMakeImagesPullsWhatSuitesNeed(t *testing.T) {

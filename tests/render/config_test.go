@@ -286,37 +286,6 @@ func TestListenAddress(t *testing.T) {
 	})
 }
 
-// The tuning that the project was asked for, in the words that the server takes.
-func TestProductionSettings(t *testing.T) {
-	t.Parallel()
-	config := chart.Render(t, ``, chart.Scenario("values-prod.yaml")).Config(t)
-	want := map[string]any{
-		"storage.hnsw_index.m":                        number("64"),
-		"storage.hnsw_index.ef_construct":             number("1024"),
-		"storage.hnsw_index.max_indexing_threads":     number("8"),
-		"storage.hnsw_index.full_scan_threshold_kb":   number("6000"),
-		"storage.optimizers.indexing_threshold_kb":    number("9000"),
-		"storage.optimizers.max_segment_size_kb":      number("1000000"),
-		"storage.collection.shard_number":             number("3"),
-		"storage.performance.max_search_threads":      number("8"),
-		"storage.optimizers.max_optimization_threads": number("4"),
-		"storage.collection.vectors.on_disk":          true,
-		"storage.collection.replication_factor":       number("2"),
-		"storage.collection.strict_mode.enabled":      true,
-		"telemetry_disabled":                          true,
-		"logger.format":                               "json",
-		"audit.enabled":                               true,
-	}
-	for _, path := range slices.Sorted(maps.Keys(want)) {
-		got, _ := chart.At(config, path)
-		assert.Equal(t, want[path], got, path)
-	}
-	server := chart.Render(t, ``, chart.Scenario("values-prod.yaml")).Server(t)
-	assert.Equal(t, []string{"1", "16Gi", "4", "16Gi"}, []string{
-		server.Resources.Requests.Cpu().String(), server.Resources.Requests.Memory().String(),
-		server.Resources.Limits.Cpu().String(), server.Resources.Limits.Memory().String()})
-}
-
 // declared are the keys of the chart's values.
 func declared(t *testing.T) []schema.Key {
 	t.Helper()

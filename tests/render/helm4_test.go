@@ -13,6 +13,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart/helm4"
 )
 
 // Helm 4 renders what Helm 3 does, to the byte: a person may change the command and nothing else changes. What Helm 3 refuses, Helm 4
@@ -36,7 +37,7 @@ func TestHelm4RendersTheSameBytes(t *testing.T) {
 				}
 				three, err := chart.Files(t, s.values, options...)
 				require.NoError(t, err, way)
-				four, err := chart.Files4(t, s.values, options...)
+				four, err := helm4.Files(t, s.values, options...)
 				require.NoError(t, err, way)
 				assert.Equal(t, three, four, way)
 				compared += len(chart.Join(four))
@@ -64,7 +65,7 @@ func TestHelm4AcceptsWhatHelm3Does(t *testing.T) {
 				require.Error(t, chart.RenderErr(t, values, chart.Below(below)))
 				continue
 			}
-			four, err := chart.Files4(t, values, chart.Below(below))
+			four, err := helm4.Files(t, values, chart.Below(below))
 			require.NoError(t, err)
 			assert.Equal(t, three, four)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/preflight"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart/helm4"
 )
 
 // named returns the object of a type with a name.
@@ -127,7 +128,7 @@ func TestNullRemovesAnEntryFromEveryMapOfStrings(t *testing.T) {
 	got, err := chart.Files(t, string(text), chart.Below(everything))
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
-	got, err = chart.Files4(t, string(text), chart.Below(everything))
+	got, err = helm4.Files(t, string(text), chart.Below(everything))
 	require.NoError(t, err)
 	assert.NotContains(t, chart.Join(got), "removed:")
 }

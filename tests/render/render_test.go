@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart/helm4"
 )
 
 func TestMain(m *testing.M) {
@@ -24,6 +25,7 @@ func TestMain(m *testing.M) {
 	log.SetOutput(io.Discard)
 	// A thousand renders make much garbage and keep none of it: collecting it less often halves the time.
 	debug.SetGCPercent(400)
+	chart.CheckRefusal = helm4.RefusedAlike
 	os.Exit(m.Run())
 }
 

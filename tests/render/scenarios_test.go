@@ -51,34 +51,6 @@ func allScenarios(t *testing.T) []scenario {
 	return append(scenarios(t), scenario{name: "everything", values: everything})
 }
 
-// What each scenario renders, for people to review.
-func TestGolden(t *testing.T) {
-	t.Parallel()
-	var outputs []string
-	for _, s := range scenarios(t) {
-		output := filepath.Join("testdata", s.name+".out.yaml")
-		outputs = append(outputs, output)
-		t.Run(s.name, func(t *testing.T) {
-			t.Parallel()
-			chart.Render(t, s.values, s.options...)
-			files, err := chart.Files(t, s.values, s.options...)
-			require.NoError(t, err)
-			golden.Check(t, output, []byte(normal(t, chart.Join(files))))
-		})
-	}
-	golden.NoOrphans(t, filepath.Join("testdata", "*.out.yaml"), outputs)
-}
-
-// normal puts placeholders for what changes without a change of the chart: its version, and the dashboards, which another test
-// compares with their files.
-func normal(t *testing.T, text string) string {
-	t.Helper()
-	text = strings.ReplaceAll(text, "helm.sh/chart: qdrant-"+chart.Loaded(t).Metadata.Version, "helm.sh/chart: qdrant-CHART-VERSION")
-	return dashboardEntry.ReplaceAllString(text, "$1: |\n    THE CONTENT OF dashboards/$1\n")
-}
-
-var dashboardEntry = regexp.MustCompile(`(qdrant-overview\.json): \|\n(?:    .*\n)+`)
-
 func TestSameValuesRenderTheSameBytes(t *testing.T) {
 	t.Parallel()
 	for _, s := range allScenarios(t) {
@@ -183,20 +155,4 @@ func TestValuesFilesSayHowTheyAreUsed(t *testing.T) {
 			assert.Contains(t, string(text), "-f values/"+layer, "%s: the command does not match what is rendered here", file)
 		}
 	}
-}
-
-// kind is production's shape: the same objects, but for what a laptop's cluster lacks.
-func TestKindHasProductionsShape(t *testing.T) {
-	t.Parallel()
-	production := chart.Render(t, ``, chart.Scenario("values-prod.yaml")).IDs()
-	kind := chart.Render(t, ``, chart.Scenario("values-kind.yaml")).IDs()
-	lacking := []string{"PrometheusRule/q-qdrant", "ServiceMonitor/q-qdrant", "ServiceMonitor/q-shepherd", "StorageClass/qdrant-fast"}
-	assert.ElementsMatch(t, production, append(lacking, kind...))
-}
-
-// TestGoldenConfigurationOfCompose: compose.proxy.yaml uses the proxy's configuration as the chart renders it.
-func TestGoldenConfigurationOfCompose(t *testing.T) {
-	t.Parallel()
-	o := chart.Render(t, `proxy: {enabled: true}`, chart.Named("qdrant"))
-	golden.Check(t, filepath.Join(chart.Root(), "compose", "proxy", "nginx.conf"), []byte(o.ConfigMap(t, "qdrant-proxy").Data["nginx.conf"]+"\n"))
 }

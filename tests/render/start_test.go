@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,9 @@ func bash(t *testing.T) string {
 	path, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("SKIP: the scripts of the chart need bash to be run: install it with the system's package manager")
+	}
+	if runtime.GOOS != "linux" || exec.CommandContext(t.Context(), path, "-c", "((BASH_VERSINFO >= 5))").Run() != nil {
+		t.Skip("SKIP: the scripts of the chart need Linux and bash 5, as in the server's image")
 	}
 	return path
 }

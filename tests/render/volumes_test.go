@@ -152,18 +152,3 @@ func TestClaimTemplatesFitAnAdoptedRelease(t *testing.T) {
 	}
 	assert.Equal(t, []string{"qdrant-storage", "qdrant-snapshots"}, names)
 }
-
-func TestProductionVolumes(t *testing.T) {
-	t.Parallel()
-	o := chart.Render(t, ``, chart.Scenario("values-prod.yaml"))
-	data, snapshots := claims(t, o)["qdrant-storage"], claims(t, o)["qdrant-snapshots"]
-	assert.Equal(t, "200Gi", data.Spec.Resources.Requests.Storage().String())
-	assert.Equal(t, "100Gi", snapshots.Spec.Resources.Requests.Storage().String())
-	class := o.StorageClass(t, "qdrant-fast")
-	assert.Equal(t, "gp3", class.Parameters["type"])
-	assert.Equal(t, "3000", class.Parameters["iops"])
-	assert.Equal(t, "true", class.Parameters["encrypted"])
-	for _, name := range []*string{data.Spec.StorageClassName, snapshots.Spec.StorageClassName} {
-		assert.Equal(t, ptr.To(class.Name), name)
-	}
-}

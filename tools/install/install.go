@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -43,6 +44,7 @@ func (i installer) run(ctx context.Context) error {
 	if !i.yes && !i.confirm(ctx, "Continue?") {
 		return errors.New("nothing was changed")
 	}
+	defer reportProgress()()
 	chart, err := i.publish(ctx, p.platforms)
 	if err != nil {
 		return err
@@ -65,6 +67,22 @@ func (i installer) run(ctx context.Context) error {
 	fmt.Printf("\nThe release %s is ready. After `make plugin`, this shows its status:\n", i.release)
 	fmt.Printf("  kubectl shepherd status --context %s --namespace %s\n", i.cluster.name, i.namespace)
 	return nil
+}
+
+// reportProgress prints a line every 45 seconds, because the compiler and Helm work in silence.
+func reportProgress() (stop func()) {
+	began, stopped := time.Now(), make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(45 * time.Second):
+				fmt.Fprintf(os.Stderr, "... make install is working (%.0f s)\n", time.Since(began).Seconds())
+			}
+		}
+	}()
+	return func() { close(stopped) }
 }
 
 // plan changes nothing.

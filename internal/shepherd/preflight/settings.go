@@ -56,7 +56,7 @@ type Settings struct {
 		MinReplicas, MaxReplicas       int
 		TargetCPUUtilizationPercentage int64
 	}
-	Resources                     struct{ Requests corev1.ResourceList }
+	Resources                     struct{ Requests, Limits corev1.ResourceList }
 	PodAntiAffinity               string
 	ZoneSpread                    struct{ Mode, TopologyKey string }
 	NodeSelector                  map[string]string

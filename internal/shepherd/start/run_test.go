@@ -358,6 +358,9 @@ func TestVolumeThatCannotBeWritten(t *testing.T) {
 // full leaves no space for the note of the starts.
 func (p *pod) full(t *testing.T) {
 	t.Helper()
+	if _, err := os.Stat("/dev/full"); err != nil {
+		t.Skip("SKIP: a full volume needs /dev/full, which Linux has")
+	}
 	dir := filepath.Join(p.options.Storage, ".shepherd")
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	require.NoError(t, os.Symlink("/dev/full", filepath.Join(dir, "starts.new")))

@@ -126,65 +126,87 @@ func Render(t testing.TB, values string, options ...Option) Objects {
 	return objects
 }
 
-// RenderErr renders the chart and returns the error. Rendering must fail; without -short, also with Helm 4.
+// CheckRefusal is a further check of RenderErr, which a TestMain may set to helm4.RefusedAlike.
+var CheckRefusal = func(testing.TB, error, string, []Option) {}
+
+// RenderErr renders the chart and returns the error. Rendering must fail; without -short, CheckRefusal must pass too.
 func RenderErr(t testing.TB, values string, options ...Option) error {
 	t.Helper()
 	_, err := Files(t, values, options...)
 	require.Error(t, err, "the chart accepts values:\n%s", values)
 	if !testing.Short() {
-		refusedAlike(t, err, values, options)
+		CheckRefusal(t, err, values, options)
 	}
 	return err
+}
+
+// Input is what either version of Helm gets for a render.
+type Input struct {
+	Release, Namespace, KubeVersion string
+	Upgrade                         bool
+	Values                          map[string]any
+	Cluster                         *rest.Config
+	schema                          []byte
+}
+
+// NewInput applies the options to the values.
+func NewInput(t testing.TB, values string, options []Option) Input {
+	t.Helper()
+	r := newRender(options)
+	return Input{
+		Release: r.release, Namespace: r.namespace, KubeVersion: r.kubeVersion, Upgrade: r.upgrade,
+		Values: r.values(t, values), Cluster: r.cluster, schema: r.schema,
+	}
 }
 
 // Files renders the chart like `helm install` or `helm upgrade` and returns the text of each template by its path in
 // the chart.
 func Files(t testing.TB, values string, options ...Option) (map[string]string, error) {
 	t.Helper()
-	r := newRender(options)
+	r := NewInput(t, values, options)
 	loaded := Loaded(t)
 	if r.schema != nil {
 		other := *loaded
 		other.Schema, loaded = r.schema, &other
 	}
 
-	version, err := chartutil.ParseKubeVersion(r.kubeVersion)
+	version, err := chartutil.ParseKubeVersion(r.KubeVersion)
 	require.NoError(t, err, "reading the Kubernetes version")
 	capabilities := chartutil.DefaultCapabilities.Copy()
 	capabilities.KubeVersion = *version
 	// Helm itself checks this at the beginning of an installation, outside of what is exported.
 	if !chartutil.IsCompatibleRange(loaded.Metadata.KubeVersion, version.String()) {
-		return nil, incompatible(loaded.Metadata.KubeVersion, version)
+		return nil, Incompatible(loaded.Metadata.KubeVersion, version)
 	}
 
-	release := chartutil.ReleaseOptions{Name: r.release, Namespace: r.namespace, Revision: 1, IsInstall: !r.upgrade, IsUpgrade: r.upgrade}
-	if r.upgrade {
+	release := chartutil.ReleaseOptions{Name: r.Release, Namespace: r.Namespace, Revision: 1, IsInstall: !r.Upgrade, IsUpgrade: r.Upgrade}
+	if r.Upgrade {
 		release.Revision = 2
 	}
-	given, err := validated(t, r, func(skipSchema bool) (chartutil.Values, error) {
-		return chartutil.ToRenderValuesWithSchemaValidation(loaded, r.values(t, values), release, capabilities, skipSchema)
+	given, err := Validated(t, r, func(skipSchema bool) (chartutil.Values, error) {
+		return chartutil.ToRenderValuesWithSchemaValidation(loaded, r.Values, release, capabilities, skipSchema)
 	})
 	if err != nil {
 		return nil, err
 	}
 	renderer := engine.Engine{}
-	if r.cluster != nil {
-		renderer = engine.New(r.cluster)
+	if r.Cluster != nil {
+		renderer = engine.New(r.Cluster)
 	}
 	files, err := renderer.Render(loaded, given)
 	if err != nil {
 		return nil, err
 	}
-	return short(loaded.Name(), files), nil
+	return ByPathInChart(loaded.Name(), files), nil
 }
 
-// incompatible is what Helm says of a cluster that the chart does not support.
-func incompatible(required string, version fmt.Stringer) error {
+// Incompatible is what Helm says of a cluster that the chart does not support.
+func Incompatible(required string, version fmt.Stringer) error {
 	return fmt.Errorf("chart requires kubeVersion: %s which is incompatible with Kubernetes %s", required, version)
 }
 
-// short takes the chart's name from the paths of its templates.
-func short(name string, files map[string]string) map[string]string {
+// ByPathInChart takes the chart's name from the paths of its templates.
+func ByPathInChart(name string, files map[string]string) map[string]string {
 	short := make(map[string]string, len(files))
 	for path, text := range files {
 		short[strings.TrimPrefix(path, name+"/")] = text

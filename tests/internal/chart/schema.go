@@ -26,10 +26,10 @@ var compileSchema = sync.OnceValues(func() (*jsonschema.Schema, error) {
 	return compiler.Compile(url)
 })
 
-// validated returns the render values that compose makes with Helm 3 or 4. Helm compiles the schema for each
+// Validated returns the render values that compose makes with Helm 3 or 4. Helm compiles the schema for each
 // validation, which is half of the time of a render. So the same library validates against a schema that is compiled
 // once, and Helm validates only values that fail, for its own message.
-func validated[Values ~map[string]any](t testing.TB, r render, compose func(skipSchema bool) (Values, error)) (Values, error) {
+func Validated[Values ~map[string]any](t testing.TB, r Input, compose func(skipSchema bool) (Values, error)) (Values, error) {
 	t.Helper()
 	if r.schema != nil {
 		return compose(false)

@@ -42,9 +42,9 @@ func audited(dir string) (v1alpha4.Node, error) {
 	patch := fmt.Sprintf(`kind: ClusterConfiguration
 apiServer:
   extraArgs:
-    - {name: audit-policy-file, value: %[1]s/policy.yaml}
-    - {name: audit-log-path, value: %[2]s}
-    - {name: audit-log-maxsize, value: "10000"} # megabytes; Requests reads no rotated file
+    audit-policy-file: %[1]s/policy.yaml
+    audit-log-path: %[2]s
+    audit-log-maxsize: "10000" # megabytes; Requests reads no rotated file
   extraVolumes:
     - {name: audit-policy, hostPath: %[1]s, mountPath: %[1]s, readOnly: true, pathType: DirectoryOrCreate}
     - {name: audit-log, hostPath: %[3]s, mountPath: %[3]s, readOnly: false, pathType: DirectoryOrCreate}

@@ -6,7 +6,7 @@
 // do not change. It is registered before it is created, so Close, a signal or the deadline of a test run deletes
 // whatever exists of it. KEEP=1 keeps it and prints how to reach it.
 //
-// It needs a Docker engine on this machine, whose network leads to the addresses of the nodes (as on Linux).
+// It needs a Docker engine on this machine.
 package cluster
 
 import (
@@ -16,7 +16,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,6 +76,7 @@ type Cluster struct {
 	loader   kindload.Loader
 	deleted  atomic.Bool
 	csi      sync.Mutex // parallel tests install one driver
+	relay    *relay     // nil where this machine reaches the nodes
 
 	probe    sync.Mutex // guards what follows
 	enforces *bool
@@ -137,10 +137,10 @@ func (o Options) place() (name, directory string, err error) {
 }
 
 // shortPeriods are patches for kubeadm. By default, a mounted Secret follows after a minute, and the
-// HorizontalPodAutoscaler after 15 seconds.
+// HorizontalPodAutoscaler after 15 seconds. extraArgs are maps, as kubeadm takes them below 1.36; kind converts them for later ones.
 var shortPeriods = []string{
 	"kind: KubeletConfiguration\nsyncFrequency: 10s",
-	"kind: ClusterConfiguration\ncontrollerManager: {extraArgs: [{name: horizontal-pod-autoscaler-sync-period, value: 5s}]}",
+	"kind: ClusterConfiguration\ncontrollerManager: {extraArgs: {horizontal-pod-autoscaler-sync-period: 5s}}",
 }
 
 // create makes a kind cluster, unless an earlier run has left the shared one.
@@ -239,31 +239,13 @@ func (c *Cluster) prepare(ctx context.Context, options Options) error {
 			return fmt.Errorf("labelling the zone of node %s: %w", worker.Name, err)
 		}
 	}
-	if err := c.reachable(ctx, workers); err != nil {
+	if err := c.chooseRoute(ctx, workers); err != nil {
 		return err
 	}
 	if err := c.pinAddons(ctx); err != nil {
 		return err
 	}
 	return c.LoadImages(ctx, append([]string{c.ProbeImage}, options.Images...)...)
-}
-
-// reachable makes sure that node ports can be used from here: the ledger talks to them.
-func (c *Cluster) reachable(ctx context.Context, workers []Node) error {
-	for _, worker := range workers {
-		address := net.JoinHostPort(worker.Address, "10250")
-		err := k8s.Poll(ctx, timeouts.Request, "the kubelet at "+address, func(ctx context.Context) error {
-			connection, err := (&net.Dialer{Timeout: 3 * time.Second}).DialContext(ctx, "tcp", address)
-			if err != nil {
-				return err
-			}
-			return connection.Close()
-		})
-		if err != nil {
-			return fmt.Errorf("node %s is not reachable from this machine, so node ports are not (Docker Desktop routes none; use Linux): %w", worker.Name, err)
-		}
-	}
-	return nil
 }
 
 // LoadImages loads images of this machine's Docker engine onto all nodes, each once in the lifetime of the cluster.

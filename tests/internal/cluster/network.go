@@ -28,7 +28,11 @@ func (c *Cluster) NodePortTargets(ctx context.Context, nodePort int32) ([]string
 	}
 	var targets []string
 	for _, worker := range workers {
-		targets = append(targets, net.JoinHostPort(worker.Address, strconv.Itoa(int(nodePort))))
+		target, err := c.route(ctx, worker.Address, strconv.Itoa(int(nodePort)))
+		if err != nil {
+			return nil, err
+		}
+		targets = append(targets, target)
 	}
 	return targets, nil
 }

@@ -3,10 +3,8 @@
 Qdrant 1.19.0 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
-Connect
+Connect (docs/connect.md has a program for each language)
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
-                   QdrantClient(url="http://q-qdrant-clients.qdrant-test.svc.cluster.local", prefer_grpc=True,
-                                grpc_options={"grpc.lb_policy_name": "round_robin"})
   in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
   from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
@@ -194,6 +192,8 @@ data:
     fi
     arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
     
+    page=docs/operations/damaged-files.md
+    remedy="A peer with a damaged volume must be replaced, or restored ($page)"
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
     # before that. The sidecar removes them when the replica is Active again.
@@ -204,6 +204,29 @@ data:
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
       fi
     }
+    overwrite() {
+      printf '%s' "$2" > "$1.new"
+      sync -f "$1.new"
+      mv "$1.new" "$1"
+    }
+    # unload keeps the server from loading a replica. The server's own flags are empty, and ours have the reason.
+    unload() {
+      preserve "$1"
+      overwrite "${1%/*}/shard_${1##*/}.initializing" "$2"
+    }
+    # read_states reads what this peer knows of a replica's shard. It sets self to its own id, state to that of its own
+    # replica, and twins to the other replicas, as "ID":"STATE".
+    read_states() {
+      local peers=''
+      states='' self='' state=''
+      { read -r states < "$1/replica_state.json"; } 2>/dev/null || true
+      if [[ $states =~ \"this_peer_id\":([0-9]+) ]]; then self=${BASH_REMATCH[1]}; fi
+      if [[ $states =~ \"peers\":\{([^}]*) ]]; then peers=${BASH_REMATCH[1]}; fi
+      if [[ $peers =~ \"$self\":\"([A-Za-z]+) ]]; then state=${BASH_REMATCH[1]}; fi
+      twins=${peers/\"$self\":\"$state\"/}
+    }
+    has_active_twin() { [[ $twins = *'"Active"'* ]]; }
+    is_only_peer() { ! grep -qs '://.*://' storage/raft_state.json; }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
       [[ $1 != *.deleted ]] &&
@@ -221,42 +244,168 @@ data:
         [ -s "$1/id_tracker.i2e" ]
       fi
     }
+    # A kill during the deletion of a named vector leaves a part of a directory that the segment does not use.
+    uses_vectors() {
+      local name=${2#"$1"/vector_storage} config
+      config=$(<"$1/segment.json")
+      [[ $config =~ \""${name#-}"\":\{\"size\"[^{]*\"storage_type\":\"([A-Za-z]*) && ${BASH_REMATCH[1]} != Empty ]]
+    }
     # The server creates a missing file of vectors anew, and then serves the points without them.
     has_vectors() {
       local storage
       for storage in "$1"/vector_storage*; do
-        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then return 1; fi
+        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then
+          if [ ! -s "$1/segment.json" ] || uses_vectors "$1" "$storage"; then return 1; fi
+        fi
       done
     }
     # The server deletes a segment without a version.
     complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
+    # A kill during the drop of a replica leaves a part of it, which the server would load if the shard came back.
+    finish_drop() {
+      if has_active_twin; then rm -rf "$1"/{wal,{newest,oldest}_clocks.json,applied_seq.json,segments{_manifest.json,}}; fi
+    }
+    # set_aside moves a collection that lacks a file away, because the server deletes it when a client creates that name
+    # again. Beside other peers, the consensus could bring the collection back with empty replicas that count as Active.
+    set_aside() {
+      is_only_peer || refuse "$2 is empty or missing. $remedy"
+      mkdir -p storage/.shepherd/unreadable
+      mv "$1" "storage/.shepherd/unreadable/${1##*/}.$EPOCHSECONDS"
+      say "warning: $2 is empty or missing"
+    }
+    # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
+    # keeps its flag, because the server may have deleted a part of it.
+    reconsider() {
+      [ -s "$1" ] || return 0
+      case $state in
+        Active | '') rm "$1" ;;
+        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+      esac
+    }
     # check_replica finds the damage with which the server would start, and lose points.
     check_replica() {
       local replica=$1 collection=${1%/*} segment file
-      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
       local flag=$collection/shard_${replica##*/}.initializing
-      if [ -s "$flag" ]; then rm "$flag"; fi
+      read_states "$replica"
+      reconsider "$flag"
+      if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
+      if [[ $states = *'"is_local":false'* ]]; then
+        finish_drop "$replica"
+        return
+      fi
       for segment in "$replica"/segments/*; do
         has_points "$segment" || continue
         for file in "$collection/config.json" "$replica/replica_state.json"; do
-          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+          [ -s "$file" ] || { set_aside "$collection" "$file"; return; }
         done
-        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
-        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See docs/operations/damaged-files.md"
-        preserve "$replica"
-        echo "$segment" > "$flag"
+        if complete_segment "$segment"; then continue; fi
+        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See $page"
+        if ! has_active_twin; then
+          say "to give up the points of that segment: kubectl exec ${POD_NAME:-POD} -c qdrant --" \
+            "mv ${segment@Q} storage/.shepherd/ && kubectl delete pod ${POD_NAME:-POD}"
+        fi
+        unload "$replica" "$segment"
       done
     }
-    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it deletes a shard.
     each_replica() {
       local replica
       for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
-        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+        if [ -e "$replica/shard_config.json" ]; then "$1" "$replica"; fi
       done
     }
-    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
     rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
     each_replica check_replica
+    for aside in storage/.shepherd/unreadable/{*,.[!.]*}; do
+      if [ -e "$aside" ]; then say "warning: the server runs without the damaged collection in $aside. See $page"; fi
+    done
+    
+    # A replica that is not loaded, a Dummy, must not count as Active on this peer if its shard has others. It would
+    # acknowledge a request for an index, which gets an absent twin marked Dead, and as the source of a transfer it would stop
+    # this peer's consensus for good. So it becomes Dead, which the server recovers from a twin. Where that is not safe, it
+    # is suspended: it gets the state ManualRecovery, on this peer only.
+    set_state() { overwrite "$1/replica_state.json" "${states/\"$self\":\"$state\"/\"$self\":\"$2\"}"; }
+    # forget_transfers removes the transfers from a replica, because a Dummy cannot apply their end.
+    forget_transfers() {
+      local file=${1%/*}/shard_transfers kept
+      grep -qs "\"from\":$self," "$file" || return 0
+      kept=$(sed 's/^\[//; s/\]$//; s/,{"shard_id":/\n{"shard_id":/g' "$file" |
+        sed "/^{\"shard_id\":${1##*/},[^{]*\"from\":$self,/d" | paste -sd,)
+      overwrite "$file" "[$kept]"
+    }
+    # find_dummy adds a replica to dummies if it is suspended, or has to be isolated.
+    find_dummy() {
+      local name=${1%/*}/shard_${1##*/}
+      [[ -s $name.initializing || -e $name.suspended ]] || return 0
+      read_states "$1"
+      if [[ $state != ManualRecovery ]]; then rm -f "$name.suspended"; fi
+      if [[ $state = ManualRecovery ]] || [[ $state = Active && -n $twins && -s $name.initializing ]]; then
+        dummies+=("$1")
+      fi
+    }
+    longest_wait=300
+    # A server with TLS closes the connection, and counts as ready.
+    is_ready() {
+      # shellcheck disable=SC2016
+      timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/6333" || exit 1
+        printf "GET /readyz HTTP/1.0\r\n\r\n" >&3
+        read -r _ status _ <&3
+        [ "$status" != 503 ]' "$1" 2>/dev/null
+    }
+    # ask_verdicts sets a verdict for each of the dummies, and why to wait. A twin that is not ready may be Dead, and would
+    # ask this peer for the shard.
+    ask_verdicts() {
+      local replica twin host
+      verdicts=() why=''
+      for replica in "${dummies[@]}"; do
+        read_states "$replica"
+        if ! has_active_twin; then
+          verdicts+=(last)
+          continue
+        fi
+        verdicts+=(dead)
+        for twin in ${twins//[^0-9]/ }; do
+          host=$(sed -En "s|.*\"$twin\":\"https?://([^:\"]*).*|\1|p" storage/raft_state.json)
+          if [ -z "$why" ] && ! is_ready "$host"; then why="$host has a twin of $replica, and is not ready"; fi
+        done
+      done
+    }
+    # await_verdicts has a deadline, because the other peers may need this one for a majority, or wait for it themselves.
+    await_verdicts() {
+      local deadline=$((EPOCHSECONDS + longest_wait)) why said=''
+      while ask_verdicts; [[ -n $why && $EPOCHSECONDS -lt $deadline && ! -e /qdrant/init/start-now ]]; do
+        if [ "$why" != "$said" ]; then
+          say "waiting for at most $((deadline - EPOCHSECONDS)) s with a damaged replica: $why." \
+            "To start now: kubectl exec ${POD_NAME:-POD} -c qdrant -- touch init/start-now"
+        fi
+        said=$why
+        sleep 1
+      done
+    }
+    # isolate carries out a verdict. With last, no twin can have newer writes, so a repaired replica is Active again.
+    isolate() {
+      local replica=$1 verdict=$2 name=${1%/*}/shard_${1##*/} next=ManualRecovery
+      read_states "$replica"
+      if [[ $verdict = last && ! -e $name.initializing ]]; then
+        next=Active
+      else
+        [ -e "$name.initializing" ] || unload "$replica" 'it may have missed writes'
+        forget_transfers "$replica"
+      fi
+      if [ "$verdict" = dead ]; then next=Dead; fi
+      set_state "$replica" "$next"
+      rm -f "$name.suspended"
+      say "$replica starts as $next on this peer. See $page"
+    }
+    isolate_dummies() {
+      local i verdicts
+      dummies=()
+      each_replica find_dummy
+      [ "${#dummies[@]}" -gt 0 ] || return 0
+      await_verdicts
+      for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
+    }
+    isolate_dummies
     exec ./qdrant "${arguments[@]}" "$@"
   start-with-shepherd.sh: |
     #!/bin/bash
@@ -295,6 +444,8 @@ data:
     fi
     : > /qdrant/init/started
     
+    page=docs/operations/damaged-files.md
+    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore ($page)"
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
     # before that. The sidecar removes them when the replica is Active again.
@@ -305,6 +456,29 @@ data:
         refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
       fi
     }
+    overwrite() {
+      printf '%s' "$2" > "$1.new"
+      sync -f "$1.new"
+      mv "$1.new" "$1"
+    }
+    # unload keeps the server from loading a replica. The server's own flags are empty, and ours have the reason.
+    unload() {
+      preserve "$1"
+      overwrite "${1%/*}/shard_${1##*/}.initializing" "$2"
+    }
+    # read_states reads what this peer knows of a replica's shard. It sets self to its own id, state to that of its own
+    # replica, and twins to the other replicas, as "ID":"STATE".
+    read_states() {
+      local peers=''
+      states='' self='' state=''
+      { read -r states < "$1/replica_state.json"; } 2>/dev/null || true
+      if [[ $states =~ \"this_peer_id\":([0-9]+) ]]; then self=${BASH_REMATCH[1]}; fi
+      if [[ $states =~ \"peers\":\{([^}]*) ]]; then peers=${BASH_REMATCH[1]}; fi
+      if [[ $peers =~ \"$self\":\"([A-Za-z]+) ]]; then state=${BASH_REMATCH[1]}; fi
+      twins=${peers/\"$self\":\"$state\"/}
+    }
+    has_active_twin() { [[ $twins = *'"Active"'* ]]; }
+    is_only_peer() { ! grep -qs '://.*://' storage/raft_state.json; }
     # A segment whose creation was interrupted has no points, and the server may delete it.
     has_points() {
       [[ $1 != *.deleted ]] &&
@@ -322,42 +496,192 @@ data:
         [ -s "$1/id_tracker.i2e" ]
       fi
     }
+    # A kill during the deletion of a named vector leaves a part of a directory that the segment does not use.
+    uses_vectors() {
+      local name=${2#"$1"/vector_storage} config
+      config=$(<"$1/segment.json")
+      [[ $config =~ \""${name#-}"\":\{\"size\"[^{]*\"storage_type\":\"([A-Za-z]*) && ${BASH_REMATCH[1]} != Empty ]]
+    }
     # The server creates a missing file of vectors anew, and then serves the points without them.
     has_vectors() {
       local storage
       for storage in "$1"/vector_storage*; do
-        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then return 1; fi
+        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then
+          if [ ! -s "$1/segment.json" ] || uses_vectors "$1" "$storage"; then return 1; fi
+        fi
       done
     }
     # The server deletes a segment without a version.
     complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
+    # A kill during the drop of a replica leaves a part of it, which the server would load if the shard came back.
+    finish_drop() {
+      if has_active_twin; then rm -rf "$1"/{wal,{newest,oldest}_clocks.json,applied_seq.json,segments{_manifest.json,}}; fi
+    }
+    # set_aside moves a collection that lacks a file away, because the server deletes it when a client creates that name
+    # again. Beside other peers, the consensus could bring the collection back with empty replicas that count as Active.
+    set_aside() {
+      is_only_peer || refuse "$2 is empty or missing. $remedy"
+      mkdir -p storage/.shepherd/unreadable
+      mv "$1" "storage/.shepherd/unreadable/${1##*/}.$EPOCHSECONDS"
+      say "warning: $2 is empty or missing"
+    }
+    # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
+    # keeps its flag, because the server may have deleted a part of it.
+    reconsider() {
+      [ -s "$1" ] || return 0
+      case $state in
+        Active | '') rm "$1" ;;
+        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+      esac
+    }
     # check_replica finds the damage with which the server would start, and lose points.
     check_replica() {
       local replica=$1 collection=${1%/*} segment file
-      # The server does not load a replica that has this flag. Its own flags are empty; ours are decided anew at each start.
       local flag=$collection/shard_${replica##*/}.initializing
-      if [ -s "$flag" ]; then rm "$flag"; fi
+      read_states "$replica"
+      reconsider "$flag"
+      if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
+      if [[ $states = *'"is_local":false'* ]]; then
+        finish_drop "$replica"
+        return
+      fi
       for segment in "$replica"/segments/*; do
         has_points "$segment" || continue
         for file in "$collection/config.json" "$replica/replica_state.json"; do
-          [ -s "$file" ] || refuse "$file is empty or missing. $remedy"
+          [ -s "$file" ] || { set_aside "$collection" "$file"; return; }
         done
-        if complete_segment "$segment" || [ -e "$flag" ]; then continue; fi
-        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See docs/operations/damaged-files.md"
-        preserve "$replica"
-        echo "$segment" > "$flag"
+        if complete_segment "$segment"; then continue; fi
+        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See $page"
+        if ! has_active_twin; then
+          say "to give up the points of that segment: kubectl exec ${POD_NAME:-POD} -c qdrant --" \
+            "mv ${segment@Q} storage/.shepherd/ && kubectl delete pod ${POD_NAME:-POD}"
+        fi
+        unload "$replica" "$segment"
       done
     }
-    # each_replica calls a function with each directory. The server deletes shard_config.json first when it drops a shard.
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it deletes a shard.
     each_replica() {
       local replica
       for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
-        if [[ -e $replica/shard_config.json && -d $replica/segments ]]; then "$1" "$replica"; fi
+        if [ -e "$replica/shard_config.json" ]; then "$1" "$replica"; fi
       done
     }
-    remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore (docs/operations/damaged-files.md)"
     rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
     each_replica check_replica
+    for aside in storage/.shepherd/unreadable/{*,.[!.]*}; do
+      if [ -e "$aside" ]; then say "warning: the server runs without the damaged collection in $aside. See $page"; fi
+    done
+    
+    # A replica that is not loaded, a Dummy, must not count as Active on this peer if its shard has others. It would
+    # acknowledge a request for an index, which gets an absent twin marked Dead, and as the source of a transfer it would stop
+    # this peer's consensus for good. So it becomes Dead, which the server recovers from a twin. Where that is not safe, it
+    # is suspended: it gets the state ManualRecovery, on this peer only.
+    set_state() { overwrite "$1/replica_state.json" "${states/\"$self\":\"$state\"/\"$self\":\"$2\"}"; }
+    # forget_transfers removes the transfers from a replica, because a Dummy cannot apply their end.
+    forget_transfers() {
+      local file=${1%/*}/shard_transfers kept
+      grep -qs "\"from\":$self," "$file" || return 0
+      kept=$(sed 's/^\[//; s/\]$//; s/,{"shard_id":/\n{"shard_id":/g' "$file" |
+        sed "/^{\"shard_id\":${1##*/},[^{]*\"from\":$self,/d" | paste -sd,)
+      overwrite "$file" "[$kept]"
+    }
+    # find_dummy adds a replica to dummies if it is suspended, or has to be isolated.
+    find_dummy() {
+      local name=${1%/*}/shard_${1##*/}
+      [[ -s $name.initializing || -e $name.suspended ]] || return 0
+      read_states "$1"
+      if [[ $state != ManualRecovery ]]; then rm -f "$name.suspended"; fi
+      if [[ $state = ManualRecovery ]] || [[ $state = Active && -n $twins && -s $name.initializing ]]; then
+        dummies+=("$1")
+      fi
+    }
+    longest_wait=60
+    # ask_verdicts has the sidecar get the dummies marked Dead. It sets a verdict for each, and why to wait for better ones.
+    ask_verdicts() {
+      local LC_ALL=C body line
+      verdicts=() why='the sidecar does not answer'
+      { exec 3<>/dev/tcp/localhost/6337; } 2>/dev/null || return 0
+      printf -v body '%s\n' "${dummies[@]#storage/collections/}"
+      (printf 'POST /dummies HTTP/1.0\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body" >&3) || true
+      while read -r -t 30 line <&3; do
+        case $line in
+          verdict=*) verdicts+=("${line#*=}") ;;
+          wait=*) why=${line#*=} ;;
+        esac
+      done
+      exec 3>&-
+    }
+    # await_verdicts has a deadline, because the other peers may need this one for a majority, or wait for it themselves.
+    await_verdicts() {
+      local deadline=$((EPOCHSECONDS + longest_wait)) why said=''
+      while ask_verdicts; [[ -n $why && $EPOCHSECONDS -lt $deadline && ! -e /qdrant/init/start-now ]]; do
+        if [ "$why" != "$said" ]; then
+          say "waiting for at most $((deadline - EPOCHSECONDS)) s with a damaged replica: $why." \
+            "To start now: kubectl exec ${POD_NAME:-POD} -c qdrant -- touch init/start-now"
+        fi
+        said=$why
+        if ends; then exit 0; fi
+        sleep 1
+      done
+    }
+    # isolate carries out a verdict. With last, no twin can have newer writes, so a repaired replica is Active again.
+    isolate() {
+      local replica=$1 verdict=$2 name=${1%/*}/shard_${1##*/} next=ManualRecovery
+      read_states "$replica"
+      if [[ $verdict = last && ! -e $name.initializing ]]; then
+        next=Active
+      else
+        [ -e "$name.initializing" ] || unload "$replica" 'it may have missed writes'
+        forget_transfers "$replica"
+      fi
+      if [ "$verdict" = dead ]; then next=Dead; fi
+      set_state "$replica" "$next"
+      rm -f "$name.suspended"
+      say "$replica starts as $next on this peer. See $page"
+    }
+    isolate_dummies() {
+      local i verdicts
+      dummies=()
+      each_replica find_dummy
+      [ "${#dummies[@]}" -gt 0 ] || return 0
+      await_verdicts
+      for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
+    }
+    # A snapshot of the consensus overwrites the states.
+    has_active_dummy() {
+      local replica flag
+      for replica in "${dummies[@]}"; do
+        flag=${replica%/*}/shard_${replica##*/}.initializing
+        [ -s "$flag" ] || continue
+        read_states "$replica"
+        if [ "$state" = Active ]; then return 0; fi
+        # The server leaves the flag of a Dummy that it drops, and the shard may come back.
+        if [[ $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
+      done
+      return 1
+    }
+    # unload_unloadable lets a server try each replica, and unloads those that its log names. That server has none of the
+    # pod's ports, and without a message queue it ends before it takes part in the consensus.
+    unload_unloadable() {
+      local log=/qdrant/init/trial.log finished=/qdrant/init/trial-finished regular trial line
+      local failure='Failed to load local shard \\?"[^"]*/(collections/[^"\\]*)\\?", initializing'
+      mapfile -t regular < /qdrant/shepherd/arguments
+      rm -f "$finished"
+      env QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true QDRANT__CLUSTER__CONSENSUS__MAX_MESSAGE_QUEUE_SIZE=0 \
+        QDRANT__SERVICE__HOST=127.0.0.1 QDRANT__SERVICE__{HTTP,GRPC}_PORT=0 QDRANT__LOG_LEVEL=ERROR \
+        QDRANT__TELEMETRY_DISABLED=true QDRANT_INIT_FILE_PATH=$finished ./qdrant "${regular[@]}" "$@" >"$log" 2>&1 &
+      trial=$!
+      while kill -0 "$trial"; do
+        if [ -e "$finished" ] || ends; then kill -KILL "$trial" || true; fi
+        sleep 0.2
+      done 2>/dev/null
+      if ends; then exit 0; fi
+      while read -r line; do
+        [[ $line =~ $failure ]] || continue
+        say "warning: $line"
+        unload "storage/${BASH_REMATCH[1]}" 'the server cannot load it'
+      done < "$log"
+    }
     
     # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
     ask() {
@@ -442,7 +766,7 @@ data:
       [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
     enforce() {
-      until fenced; do
+      until fenced || has_active_dummy; do
         kill -0 "$server" || return 0
         sleep 0.5
       done
@@ -453,15 +777,19 @@ data:
     # The server creates this file when it has loaded its collections. Its code 101 is a panic.
     loaded=${QDRANT_INIT_FILE_PATH:-.qdrant-initialized}
     failed_to_load() { [[ $stopping = no && $code = 101 && ! -e $loaded ]]; }
-    # tolerance lets the server start without the replicas that it cannot load. It is set only after their files are preserved.
-    tolerance=()
+    # Only a trial shows whether a suspended replica has been repaired.
+    if [ -n "$(find storage/collections -mindepth 2 -maxdepth 2 -name '*.suspended' 2>/dev/null)" ]; then
+      unload_unloadable "$@"
+    fi
+    tried=no
     while :; do
+      isolate_dummies
       if fenced; then say 'the server is fenced: waiting until the pod reaches its peers'; fi
       while fenced; do
         if ends; then exit 0; fi
         sleep 0.5
       done
-      env "${tolerance[@]}" ./qdrant "${arguments[@]}" "$@" &
+      ./qdrant "${arguments[@]}" "$@" &
       server=$!
       enforce >/dev/null 2>&1 &
       # Handle a stop that arrived before the server was started.
@@ -472,14 +800,14 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if failed_to_load && [ "${#tolerance[@]}" = 0 ]; then
+      if failed_to_load && [ "$tried" = no ]; then
         say 'the server has failed to start: trying again without the replicas that it cannot load'
-        each_replica preserve
-        tolerance=(QDRANT__STORAGE__HANDLE_COLLECTION_LOAD_ERRORS=true)
+        server='' tried=yes
+        unload_unloadable "$@"
       elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
         break
       else
-        tolerance=()
+        tried=no
       fi
       [ -z "$finisher" ] || kill "$finisher" 2>/dev/null || true
       server='' finisher=''
@@ -731,7 +1059,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5d2e1bec7b28ba4d8f969357812cd993d5fabcb8994c55755aa04310a2b15afb
+        checksum/config: 52fce607d0951a8e2bc152eec3c414031b4e30f707b628a459705450deb6e933
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

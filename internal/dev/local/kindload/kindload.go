@@ -5,7 +5,9 @@ package kindload
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -40,7 +42,8 @@ func (l *Loader) Load(ctx context.Context, provider *cluster.Provider, clusterNa
 		if slices.Contains(l.loaded, image) || allHave(ctx, onto, image) {
 			continue
 		}
-		if err := load(ctx, onto, image); err != nil {
+		// docker save can lack layers in the containerd image store. The nodes pull such an image themselves.
+		if err := load(ctx, onto, image); err != nil && !pullAll(ctx, onto, image) {
 			return fmt.Errorf("loading image %s: %w", image, err)
 		}
 		l.loaded = append(l.loaded, image)
@@ -94,12 +97,12 @@ func load(ctx context.Context, onto []nodes.Node, name string) error {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	archive := filepath.Join(dir, "image.tar")
-	if err := save(ctx, "--output", archive, name); err != nil {
+	if err := save(ctx, archive, name); err != nil {
 		return err
 	}
 	if err := importAll(onto, archive); err == nil {
 		return nil
-	} else if saveErr := save(ctx, "--platform", "linux/"+runtime.GOARCH, "--output", archive, name); saveErr != nil {
+	} else if saveErr := save(ctx, archive, "--platform", "linux/"+runtime.GOARCH, name); saveErr != nil {
 		return err // an engine without --platform: the first error is the one that tells
 	}
 	// An engine with the containerd image store saves the index of all platforms and the layers of one, which the nodes
@@ -129,9 +132,25 @@ func importAll(onto []nodes.Node, archive string) error {
 	return group.Wait()
 }
 
-func save(ctx context.Context, args ...string) error {
-	if out, err := exec.CommandContext(ctx, "docker", append([]string{"save"}, args...)...).CombinedOutput(); err != nil {
-		return fmt.Errorf("docker save %s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(out))
+// pullAll reports whether each node has pulled the image. It leaves out Docker's library, under which local builds are named.
+func pullAll(ctx context.Context, all []nodes.Node, image string) bool {
+	fails := func(node nodes.Node) bool {
+		return node.CommandContext(ctx, "ctr", "--namespace=k8s.io", "images", "pull", image).Run() != nil
+	}
+	return !strings.HasPrefix(image, "docker.io/library/") && !slices.ContainsFunc(all, fails)
+}
+
+// save writes the archive itself, because Docker from a snap has another temporary directory.
+func save(ctx context.Context, archive string, args ...string) error {
+	file, err := os.Create(archive)
+	if err != nil {
+		return err
+	}
+	var complaint bytes.Buffer
+	command := exec.CommandContext(ctx, "docker", append([]string{"save"}, args...)...)
+	command.Stdout, command.Stderr = struct{ io.Writer }{file}, &complaint // a pipe: a snap may not inherit the file either
+	if err := errors.Join(command.Run(), file.Close()); err != nil {
+		return fmt.Errorf("docker save %s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(complaint.Bytes()))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/kind/pkg/cluster"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
@@ -31,19 +32,33 @@ func (k *kind) introduce() string {
 }
 
 func (k *kind) begin(ctx context.Context, screen *screen) error {
-	screen.title("Building kind and shepherd's image")
-	if err := k.settings.run(ctx, screen, "make", "--no-print-directory", "kind", "image"); err != nil {
+	screen.title("Building kind, and shepherd's image in the background")
+	if err := k.settings.run(ctx, screen, "make", "--no-print-directory", "kind"); err != nil {
 		return err
 	}
-	server, err := k.serverImage(ctx, screen)
-	if err != nil {
-		return err
-	}
-	if err := k.create(ctx, screen); err != nil {
+	var server string
+	both, building := errgroup.WithContext(ctx)
+	both.Go(func() error { return k.buildImage(building) })
+	both.Go(func() (err error) {
+		if server, err = k.serverImage(ctx, screen); err != nil {
+			return err
+		}
+		return k.create(ctx, screen) // also if the build fails, so that the next run finds a whole cluster
+	})
+	if err := both.Wait(); err != nil {
 		return err
 	}
 	screen.title("Loading the images into the nodes")
 	return new(kindload.Loader).Load(ctx, cluster.NewProvider(), k.cluster, server, shepherdImage)
+}
+
+// buildImage shows the output only after a failure, because kind has the screen meanwhile.
+func (k *kind) buildImage(ctx context.Context) error {
+	var output bytes.Buffer
+	if err := k.settings.run(ctx, &screen{out: &output}, "make", "--no-print-directory", "image"); err != nil {
+		return fmt.Errorf("%w\n%s", err, &output)
+	}
+	return nil
 }
 
 // serverImage returns the chart's image of Qdrant after it is in the Docker engine.

@@ -18,8 +18,8 @@ case "$*" in
 ps*) printf 'up-control-plane\nup-worker\n' ;;
 inspect*up-control-plane) echo control-plane ;;
 inspect*up-worker) echo worker ;;
-"save --platform"*) echo "$6" >"$5" ;;
-save*) echo index >"$3" ;;
+"save --platform"*) echo "$4" ;;
+save*) echo index ;;
 *"config dump") printf 'version = 3\n[plugins."io.containerd.cri.v1.images"]\nsnapshotter = "overlayfs"\n' ;;
 *"images import"*)
 	read -r image
