@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/racedetector"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -34,7 +35,7 @@ func TestTheVerdict(t *testing.T) {
 	m := startMove(t)
 	for name, scene := range map[string]func(move, string){
 		"declared": intoADeclaredCollection, "inhabited": intoOneWithPoints, "moved": fromAnotherAddress, "written": besideAWriter,
-		"numbers": withOddNumbers, "large": withLargePayloads, "rest": fromAPortForREST,
+		"numbers": withOddNumbers, "large": withLargePayloads, "rest": fromAPortForREST, "merged": fromTwoSources,
 	} {
 		t.Run(name, func(t *testing.T) {
 			m.TB = t
@@ -72,6 +73,18 @@ func intoOneWithPoints(m move, name string) {
 	for range 2 {
 		assert.Contains(m, m.fails(name, "--into-existing", "--delete", "--yes"), "nothing is deleted")
 	}
+	m.atRelease("GET", name+"/points/9", "")
+}
+
+func fromTwoSources(m move, name string) {
+	m.atRelease("PUT", name, oneNumber)
+	m.succeeds(m.migration(name, "--into-existing", "--yes"))
+	second := m
+	second.source = qdrantprocess.Start(m, 1, qdrantprocess.Options{}).Servers[0]
+	second.atSource("PUT", name, oneNumber)
+	second.atSource("PUT", name+"/points?wait=true", `{"points": [{"id": 9, "vector": [9]}]}`)
+	second.fails(name, "--into-existing", "--yes")
+	assert.Contains(m, m.fails(name, "--delete", "--yes"), "nothing was changed")
 	m.atRelease("GET", name+"/points/9", "")
 }
 

@@ -39,6 +39,14 @@ func (p *pair) adopt(ctx context.Context) error {
 	return metadata.Write(ctx, p.to.db.Raw(), p.to.name, metadata.Migration, p.record)
 }
 
+// voidOtherRecord keeps the next pass of another source from deleting the points of this one as its surplus.
+func (p *pair) voidOtherRecord(ctx context.Context) error {
+	if !p.ofAnotherSource || p.plan.State != foreignCollection {
+		return nil
+	}
+	return metadata.Write(ctx, p.to.db.Raw(), p.to.name, metadata.Migration, migrationRecord{})
+}
+
 // isEmpty is false where no exact count can show it.
 func (d *destination) isEmpty(ctx context.Context) (bool, error) {
 	info, err := d.c.Info(ctx)

@@ -28,6 +28,8 @@ type pair struct {
 	toWrite, surplus idFile
 	// scanned stands for the ids that the source had then.
 	scanned idSum
+	// ofAnotherSource is set if the collection at the destination has the record of another migration.
+	ofAnotherSource bool
 }
 
 // openPair reads both sides, and changes nothing.
@@ -122,7 +124,8 @@ func (p *pair) readCopy(ctx context.Context) (err error) {
 		return fmt.Errorf("collection %s at the destination: %w", name, err)
 	}
 	p.plan.State = p.m.stateOf(stored, p.record)
-	if p.plan.State == foreignCollection && stored != nil && stored.Address != p.record.Address {
+	p.ofAnotherSource = p.plan.State == foreignCollection && stored != nil
+	if p.ofAnotherSource && stored.Address != p.record.Address {
 		p.plan.RecordedAddress = stored.Address
 	}
 	copied, err := readDefinition(ctx, p.to.db, name, p.to.info.Raw)

@@ -153,6 +153,9 @@ func (p *pair) catchUp(ctx context.Context) error {
 	if !p.m.yes || !p.plan.differs() {
 		return nil
 	}
+	if err := p.voidOtherRecord(ctx); err != nil {
+		return err
+	}
 	if err := p.completeSchema(ctx); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"hash/maphash"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -29,16 +30,36 @@ func (m *migration) verdict(ctx context.Context) (migrationReport, error) {
 	case <-ctx.Done():
 		return migrationReport{}, ctx.Err()
 	}
+	names, err := m.source.Collections(ctx)
+	if err != nil {
+		return migrationReport{}, fmt.Errorf("listing the collections of the source: %w; run the command again", err)
+	}
 	for _, p := range m.pairs {
-		now, err := p.sumSourceIDs(ctx)
-		if err != nil {
+		if p.plan.Doubt, err = p.changeOfSource(ctx); err != nil {
 			return migrationReport{}, fmt.Errorf("listing collection %s at the source: %w; run the command again", p.plan.Collection, err)
 		}
-		if now != p.scanned {
-			p.plan.Doubt = "points of the source were inserted or deleted after the comparison, so a writer is still running"
-		}
+		names = slices.DeleteFunc(names, func(name string) bool { return name == p.plan.Collection || belongsToShepherd(name) })
+	}
+	if first := m.pairs[0]; len(names) > 0 && !first.plan.named {
+		first.plan.Doubt = fmt.Sprintf("the source has the new collections %v, so a writer is still running", names)
 	}
 	return m.report(), nil
+}
+
+// changeOfSource returns what has changed since the comparison, or "".
+func (p *pair) changeOfSource(ctx context.Context) (string, error) {
+	now, err := readDefinition(ctx, p.m.source, p.plan.Collection, p.from.info.Raw)
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(now.keys(), func(key any) bool { return !slices.Contains(p.from.keys(), key) }) {
+		return "the source has a new shard key, so a writer is still running", nil
+	}
+	sum, err := p.sumSourceIDs(ctx)
+	if err != nil || sum == p.scanned {
+		return "", err
+	}
+	return "points of the source were inserted or deleted after the comparison, so a writer is still running", nil
 }
 
 func (p *pair) sumSourceIDs(ctx context.Context) (sum idSum, err error) {
