@@ -22,13 +22,17 @@ func (j Job) reader(ctx context.Context, o RestoreOptions) contentsOf {
 	}
 }
 
-// newestEarlier returns the last usable backup of the same cluster before another, of which a collection meets a condition.
-func newestEarlier(list catalog.Backups, before catalog.Backup, read contentsOf, meets func(catalog.Collection) bool) (catalog.Backup, bool) {
+// usableBefore returns the last usable backups of the same cluster before another.
+func usableBefore(list catalog.Backups, before catalog.Backup) catalog.Backups {
 	earlier := slices.DeleteFunc(slices.Clone(list), func(b catalog.Backup) bool {
 		return b.Cluster != before.Cluster || !b.Started.Before(before.Started) || b.Problem() != ""
 	})
-	earlier = earlier[max(0, len(earlier)-mostEarlier):]
-	return earlier.Newest(func(b catalog.Backup) bool { return slices.ContainsFunc(read(b).Collections, meets) })
+	return earlier[max(0, len(earlier)-mostEarlier):]
+}
+
+// newestEarlier returns the last of them, of which a collection meets a condition.
+func newestEarlier(list catalog.Backups, before catalog.Backup, read contentsOf, meets func(catalog.Collection) bool) (catalog.Backup, bool) {
+	return usableBefore(list, before).Newest(func(b catalog.Backup) bool { return slices.ContainsFunc(read(b).Collections, meets) })
 }
 
 // lastBackupsOf says where the wanted collections are that a backup lacks.
@@ -36,6 +40,12 @@ func (o RestoreOptions) lastBackupsOf(list catalog.Backups, b catalog.Backup, re
 	contents := read(b)
 	for _, name := range o.Collections {
 		if contents.HasAll(name) || contents.Collections == nil {
+			continue
+		}
+		// The last backup with a collection of that name may be the one that the alias has replaced.
+		aliased := slices.IndexFunc(contents.Collections, func(c catalog.Collection) bool { return slices.Contains(c.Aliases, name) })
+		if aliased >= 0 {
+			notes = append(notes, fmt.Sprintf("%s is an alias in this backup: use --collections %s", name, contents.Collections[aliased].Name))
 			continue
 		}
 		if last, found := newestEarlier(list, b, read, func(c catalog.Collection) bool { return c.Name == name }); found {

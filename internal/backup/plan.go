@@ -55,6 +55,8 @@ type Plan struct {
 	Kept []string
 	// Notes are warnings about the choice of the backup, and about what the restore leaves to do.
 	Notes []string
+	// Shrunk are warnings that matter only before the restore begins, so they are no part of its result.
+	Shrunk []string
 
 	options RestoreOptions
 	server  string

@@ -44,6 +44,7 @@ func (j Job) Plan(ctx context.Context, o RestoreOptions) (Plan, error) {
 		lines := strings.Join(append([]string{""}, p.Notes...), "\n")
 		return p, fmt.Errorf("backup %s cannot be restored: %w%s", b.ID, err, lines)
 	}
+	p.Shrunk = j.warnOfShrunk(ctx, p, list)
 	return p, nil
 }
 

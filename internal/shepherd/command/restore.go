@@ -158,7 +158,7 @@ func planText(p backup.Plan) string {
 	for _, alias := range p.Kept {
 		fmt.Fprintf(&text, "alias %q exists and does not change: see --switch-aliases\n", alias)
 	}
-	for _, note := range p.Notes {
+	for _, note := range slices.Concat(p.Notes, p.Shrunk) {
 		fmt.Fprintln(&text, "warning: "+strings.Map(visible, note))
 	}
 	return text.String()

@@ -1,0 +1,71 @@
+package manual
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+)
+
+// Shell is a reader's terminal: variables, functions and background jobs last from one block to the next.
+type Shell struct {
+	// Watch also gets each line of output at once.
+	Watch io.Writer
+
+	input  io.Writer
+	output *bufio.Scanner
+	script string
+}
+
+// NewShell starts Bash in a directory, with further variables. It ends with the test, or at the first command that fails.
+func NewShell(t *testing.T, directory string, env ...string) *Shell {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail")
+	command.Dir, command.Env = directory, append(os.Environ(), env...)
+	input, err := command.StdinPipe()
+	require.NoError(t, err)
+	reader, writer := io.Pipe()
+	command.Stdout, command.Stderr = writer, writer
+	go func() { writer.CloseWithError(childprocess.Run(t.Context(), command)) }()
+	t.Cleanup(func() { _, _ = io.Copy(io.Discard, reader) })
+	return &Shell{Watch: io.Discard, input: input, output: bufio.NewScanner(reader), script: filepath.Join(t.TempDir(), "block.sh")}
+}
+
+// Type runs commands, which must succeed, and returns their output.
+func (s *Shell) Type(t *testing.T, commands string) string {
+	t.Helper()
+	const end = "-- the block has ended --"
+	t.Logf("$ %s", commands)
+	require.NoError(t, os.WriteFile(s.script, []byte(commands), 0o600))
+	_, err := fmt.Fprintf(s.input, "source '%s' </dev/null\necho; echo '%s'\n", s.script, end)
+	require.NoError(t, err)
+	var said strings.Builder
+	for s.output.Scan() {
+		if s.output.Text() == end {
+			return said.String()
+		}
+		_, _ = fmt.Fprintln(io.MultiWriter(&said, t.Output(), s.Watch), s.output.Text())
+	}
+	require.FailNow(t, "a command has failed", "%v", s.output.Err())
+	return ""
+}
+
+// RequirePrinted requires the lines of a block of output in their order. An ellipsis stands for any text of a line.
+func RequirePrinted(t *testing.T, shown Block, output string) {
+	t.Helper()
+	var lines []string
+	for line := range strings.Lines(shown.Text) {
+		words := strings.Fields(regexp.QuoteMeta(line))
+		lines = append(lines, strings.ReplaceAll(strings.Join(words, " +"), "…", ".*"))
+	}
+	require.Regexp(t, strings.Join(lines, "(?s:.*)"), output, "under %q", shown.Heading)
+}
