@@ -96,8 +96,9 @@ install: preflight-install $(BIN)/.helm-$(HELM_VERSION) ## Check the cluster of 
 	@go run ./tools/install
 
 PLUGIN_DIR ?= $(or $(shell go env GOBIN),$(firstword $(subst :, ,$(shell go env GOPATH)))/bin)
-plugin: ## Install `kubectl shepherd` into PLUGIN_DIR, by default the directory of `go install`.
+plugin: ## Install `kubectl shepherd` and its completion into PLUGIN_DIR, by default the directory of `go install`.
 	$(call build,$(PLUGIN_DIR)/kubectl-shepherd,./cmd/shepherd,-X main.version=$$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml))
+	@install scripts/kubectl-complete.sh "$(PLUGIN_DIR)/kubectl_complete-shepherd"
 	@[ "$$(command -v kubectl-shepherd)" -ef "$(PLUGIN_DIR)/kubectl-shepherd" ] || echo "kubectl does not find it yet: put $(PLUGIN_DIR) first on your PATH"
 
 up: preflight-up ## Start a cluster, install the chart, and write and search real vectors. UP=kind uses Docker, UP=local processes of this machine (it downloads Qdrant, unless QDRANT_BIN=/path/to/qdrant or QDRANT_DOWNLOAD=0); by default kind if Docker runs. TLS=1 encrypts all connections on kind.

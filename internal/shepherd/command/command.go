@@ -69,14 +69,14 @@ func Root(version string, process Process) *cobra.Command {
 	cmd := process.command
 	none, optional, one := commandline.Arguments(0, 0), commandline.Arguments(0, 1), commandline.Arguments(1, 1)
 	group("Inspection Commands",
-		cmd("preflight", "Check that a cluster meets the needs of values files, before you install them (uses your kubeconfig)", none, &preflightOptions{}),
+		cmd("preflight", "Check that a cluster meets the needs of values files (uses your kubeconfig)", none, &preflightOptions{}),
 		cmd("status", "Show peers, volumes, shards, transfers, and the next changes", none, &statusOptions{}),
 		cmd("plan", "Show which shards scaling would move, or what blocks it", none, &planOptions{}),
 		withFeatures(cmd("check", "Check that the peers form one working cluster and require the API key", none, &checkOptions{})),
 		cmd("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", optional, &compareOptions{}),
 		cmd("audit", "Search the audit logs of all peers", none, &auditOptions{}),
 		cmd("telemetry", "Print the telemetry of each pod's server as JSON", none, &telemetryOptions{}),
-		cmd("bundle [FILE]", "Write objects, Events, logs, status and telemetry to a zip archive, without keys (uses your kubeconfig)", optional, &bundleOptions{}))
+		cmd("bundle [FILE]", "Write objects, logs and status to a zip archive, without keys (uses your kubeconfig)", optional, &bundleOptions{}))
 	group("Cluster Management Commands",
 		cmd("scale PODS", "Change the number of pods, draining pods before they are removed", optional, &scaleOptions{}),
 		cmd("replace POD", "Drain the peer of a pod, then replace the peer and its volumes", optional, &replaceOptions{}),
@@ -88,7 +88,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("expire", "Delete the points that are older than their collection's retention", none, &expireOptions{}),
 		cmd("erase", "Delete the points of one subject, check every replica, and record it for restores", none, &eraseOptions{}))
 	group("Recovery Commands",
-		cmd("repair COLLECTION[/SHARD]", "Save the points that differ between replicas, then repair the other replicas from the one you choose", one, &repairOptions{}),
+		cmd("repair COLLECTION[/SHARD]", "Save the points that differ, then repair the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
 		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
 		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},
@@ -125,6 +125,9 @@ func Root(version string, process Process) *cobra.Command {
 		group(chartGroup, ofChart...)
 	}
 	describe(root)
+	if process.kubectl != nil {
+		hideWhatTheReleaseSets(root)
+	}
 	return root
 }
 

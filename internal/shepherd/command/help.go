@@ -38,12 +38,15 @@ func describe(parent *cobra.Command) {
 		for title, names := range flagGroups {
 			flags.Group(title, names...)
 		}
-		path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().CommandPath()+" ")
-		if text, forPeople := helpTexts[path]; forPeople {
+		if text, forPeople := helpTexts[pathOf(cmd)]; forPeople {
 			cmd.Long = strings.TrimSpace(text.long + "\n\n" + cmd.Long)
 			cmd.Example = text.example
 			flags.Hide(chartFlags...)
 		}
 		describe(cmd)
 	}
+}
+
+func pathOf(cmd *cobra.Command) string {
+	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().CommandPath()+" ")
 }

@@ -5,7 +5,8 @@ var helpTexts = map[string]struct{ long, example string }{
 	"preflight": {
 		`Compares what the values need with what the cluster has: nodes, storage, add-ons and your permissions. It
 changes nothing, and can print values that fit the cluster.`,
-		`  kubectl shepherd preflight -f values/values-prod.yaml -f values/values-hardened.yaml -f values/values-low-latency.yaml`,
+		`  kubectl shepherd preflight -f values/values-prod.yaml -f values/values-hardened.yaml \
+    -f values/values-low-latency.yaml`,
 	},
 	"status": {
 		`Asks every server and Kubernetes, and shows the peers, their replicas, and what tend does next or why it
@@ -132,9 +133,10 @@ collection. Clients can write meanwhile. The next run continues an interrupted o
 	},
 	"restore": {
 		`Creates collections from a backup, by default the newest, and checks them. It overwrites no collection, so
-restore beside an existing one with --as. The same command continues an interrupted restore.`,
+restore beside an existing one with --as. The same command continues an interrupted restore.
+After an accident, the newest backup may have the damage too: list the backups, and name the last good one.`,
 		`  kubectl shepherd restore --dry-run
-  kubectl shepherd restore --collections docs --as docs-restored --switch-aliases`,
+  kubectl shepherd restore --at 2026-12-24T08:00:00Z --collections docs --as docs-restored`,
 	},
 	"verify": {
 		`Restores a backup into a temporary server, checks its points, and records the result in the object store.`,

@@ -163,6 +163,10 @@ func namesInput(value pflag.Value) bool {
 
 // RunPlugin is Run for the binary kubectl-shepherd.
 func RunPlugin(ctx context.Context, version string, args []string, p Process) int {
+	// A completion names a command, and must not run it.
+	if len(args) > 0 && args[0] == cobra.ShellCompRequestCmd {
+		return complete(ctx, version, args, p)
+	}
 	code := 0
 	root := &cobra.Command{Use: "kubectl-shepherd", DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error {
 		in, err := ParsePlugin(args)
@@ -218,25 +222,3 @@ func (in *Invocation) run(ctx context.Context, version string, p Process) (int, 
 	}
 	return release.Exec(ctx, in.Daemon, in.Args, streams)
 }
-
-// asPlugin adapts the help. It does not list the chart's commands, which the plugin refuses to run.
-func asPlugin(root *cobra.Command, ofChart []*cobra.Command) {
-	for _, cmd := range ofChart {
-		cmd.Hidden = true
-		root.AddCommand(cmd)
-	}
-	root.CompletionOptions.DisableDefaultCmd = true // the shell asks kubectl, and not its plugins
-	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl shepherd"}
-	writeUsage := root.UsageFunc()
-	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		err := writeUsage(cmd)
-		cmd.Print(pluginUsage)
-		return err
-	})
-}
-
-const pluginUsage = `
-Each command takes kubectl's flags, such as --context and --namespace, and --release if the namespace has several.
-Put kubectl's --as and --cluster before the command, because some commands have their own.
-A command that runs in the cluster gets the chart's settings, including required flags, and none of your variables.
-`

@@ -95,6 +95,19 @@ func TestTheHelpOfThePlugin(t *testing.T) {
 	assert.NotContains(t, help("--help"), "generate-key")
 	assert.Contains(t, help("tend", "--help"), "kubectl shepherd tend")
 	assert.Contains(t, help("status", "--help"), "--release")
+	assert.Contains(t, help("restore", "--help"), "--prefix")
+	assert.Contains(t, help("volume-snapshots", "reclaim", "--help"), "--statefulset string")
+	assert.NotContains(t, help("status", "--help"), "required")
+	assert.NotRegexp(t, `.{121}`, help("--help"))
+	for path := range helpTexts {
+		assert.NotRegexp(t, `.{121}|\(SHEPHERD_|--(domain|bucket|log-level) string`, help(strings.Fields(path+" --help")...))
+	}
+
+	// These would fail if they connected to a cluster.
+	assert.Contains(t, help("__complete", "res"), "restore\t")
+	assert.Contains(t, help("__complete", "restore", "-n", "qdrant", "--coll"), "--collections\t")
+	assert.Contains(t, help("__complete", "prune"), "prune\t")
+	assert.Empty(t, help("__complete", "prune", "-n", ""))
 }
 
 func TestThePluginFollowsAJob(t *testing.T) {

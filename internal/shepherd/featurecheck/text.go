@@ -5,6 +5,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/mitchellh/go-wordwrap"
+
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 )
 
@@ -36,7 +38,8 @@ func Help() string {
 				needs = append(needs, p.name)
 			}
 		}
-		lines = append(lines, fmt.Sprintf("- %s needs %s.\n  If it fails, %s.", f.Name, strings.Join(needs, ", "), f.Stops))
+		item := fmt.Sprintf("%s needs %s.\nIf it fails, %s.", f.Name, strings.Join(needs, ", "), f.Stops)
+		lines = append(lines, "- "+strings.ReplaceAll(wordwrap.WrapString(item, 116), "\n", "\n  "))
 	}
 	return strings.Join(lines, "\n")
 }
