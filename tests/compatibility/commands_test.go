@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,6 +15,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
 )
+
+// withAModel matches the command lines that need the reader's texts and embedding server, and those that are chained to them.
+var withAModel = regexp.MustCompile(`.*--embed-url(.*&&\n)*.*\n`)
 
 // TestCommands runs the command lines of the documents of each release, and continues from the checkpoints that they have written.
 func TestCommands(t *testing.T) {
@@ -34,7 +38,8 @@ func TestCommands(t *testing.T) {
 		eachRelease(t, func(t *testing.T, record string) {
 			shell := begin(t)
 			shell("vector load rows.jsonl --collection rows; vector export rows embeddings.parquet")
-			assert.Contains(t, shell(string(read(t, record, "commands.txt"))), "year")
+			commands := withAModel.ReplaceAllString(string(read(t, record, "commands.txt")), "")
+			assert.Contains(t, shell(commands), "year")
 			assert.Contains(t, shell("vector query docs --like 1 --profile development; vector inspect docs --output json"), `"payload_on_disk"`)
 		})
 		t.Run("checkpoints", func(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,96 +24,97 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/manual"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestMakeInstall: Given a bare kind cluster and a registry on loopback; When somebody follows docs/install.md; Then the
-// release passes `helm test`, the plugin shows its status, a second run restarts nothing, and no run replaces the keys.
+// TestMakeInstall: Given a bare kind cluster, a registry and a bucket; When somebody types docs/first-day.md; Then each command
+// prints what the page shows, the deleted points are back, and backups go on. A second run restarts nothing, and no run replaces the keys.
 func TestMakeInstall(t *testing.T) {
 	c := requireCluster(t)
-	requireGateway(t, c)
+	minio, _ := startBackupStore(t, c)
 	requireImages(t, c, images.Nginx)
-	root, err := repository.Root()
-	require.NoError(t, err)
 	const namespace = "make-install"
 	expectDenials(namespace) // `helm uninstall` deletes the Roles before the pods have stopped.
 	home, pulls := t.TempDir(), &heldPulls{}
-	address := localRegistry(t, c, pulls)
-	run := func(ctx context.Context, script string) (string, error) {
-		command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-		command.Dir = root
-		command.Env = append(os.Environ(), "KUBECONFIG="+c.Kubeconfig, "OCI_REGISTRY="+address+"/team", "NAMESPACE="+namespace, "YES=1", "T="+home,
-			"HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "DOCKER_CONFIG="+home, "PATH="+home+string(os.PathListSeparator)+os.Getenv("PATH"))
-		command.Env = append(command.Env, "ROLLOUT_TIMEOUT="+timeouts.Rollout.String())
-		var said strings.Builder
-		output := io.MultiWriter(&said, t.Output(), pulls)
-		command.Stdout, command.Stderr = output, output
-		t.Logf("$ %s", script)
-		err := childprocess.Run(ctx, command)
-		return said.String(), err
+	env := []string{
+		"OCI_REGISTRY=" + localRegistry(t, c, pulls) + "/team", "NAMESPACE=" + namespace, "FIT=values/values-kind.yaml",
+		"BUCKET=" + objectstore.Bucket, "ENDPOINT=" + minio.URL, "YES=1", "ROLLOUT_TIMEOUT=" + timeouts.Rollout.String(),
+		"KUBECONFIG=" + filepath.Join(home, "kubeconfig"), "TMPDIR=" + home, "no_proxy=localhost",
+		"HELM_CACHE_HOME=" + home, "HELM_CONFIG_HOME=" + home, "DOCKER_CONFIG=" + home,
 	}
-	works := func(script string) string {
-		said, err := run(t.Context(), script)
-		require.NoError(t, err)
-		return said
+	for name, value := range objectstore.Keys(objectstore.Root) {
+		env = append(env, name+"="+value)
 	}
-	refused := func(script, why string) {
-		said, err := run(t.Context(), script)
-		require.Error(t, err)
+	t.Cleanup(func() {
+		uninstall := exec.CommandContext(context.Background(), "helm", "uninstall", "q", "-n", namespace, "--ignore-not-found", "--kubeconfig", c.Kubeconfig)
+		assert.NoError(t, uninstall.Run())
+		assert.NoError(t, c.DeleteNamespace(context.Background(), namespace))
+	})
+	evidence.OnFailure(t, c, namespace)
+	root, err := repository.Root()
+	require.NoError(t, err)
+	shell := manual.NewShell(t, root, env...)
+	shell.Watch = pulls
+	shell.Type(t, fmt.Sprintf(`kubectl config view --flatten --kubeconfig '%s' >"$KUBECONFIG"`, c.Kubeconfig))
+	refused := func(command, why string) {
+		said := shell.Type(t, "if "+command+"; then false; fi")
 		assert.Contains(t, said, why)
 		assert.NotContains(t, said, "Publishing")
 	}
-	t.Cleanup(func() {
-		_, err := run(context.Background(), `helm uninstall q -n "$NAMESPACE" --ignore-not-found; kubectl delete namespace "$NAMESPACE" --ignore-not-found --wait=false`)
-		assert.NoError(t, err)
-	})
-	evidence.OnFailure(t, c, namespace)
+	page := manual.Blocks(t, "first-day.md")
+	last := slices.IndexFunc(page, func(b manual.Block) bool { return b.Heading == "Uninstall" })
 
 	step(t, "the default profiles do not fit kind", func() { refused("make install", "YES=1 does not accept that") })
-	const profiles = "values/values-prod.yaml values/values-hardened.yaml values/values-low-latency.yaml values/values-kind.yaml"
-	const install = `make install VALUES="` + profiles + ` $T/kind.yaml"`
-	step(t, "the plugin writes the values that fit", func() {
-		works(`make plugin PLUGIN_DIR="$T"`)
-		works(`kubectl shepherd preflight -n "$NAMESPACE" -f ` + strings.ReplaceAll(profiles, " ", " -f ") + ` -o values >"$T/kind.yaml"; cat "$T/kind.yaml"`)
-	})
-	step(t, "make install", func() {
-		assert.Regexp(t, `Phase: +Succeeded`, works(install))
-		assert.Contains(t, works(`kubectl shepherd status -n "$NAMESPACE"`), "q-qdrant-2")
-	})
-	step(t, "vector and curl reach it through a port-forward", func() {
-		assert.Contains(t, works(throughPortForward), `{"count":1}`)
+	step(t, "the first day", func() { typeFirstDay(t, shell, page[:last]) })
+	step(t, "the points are back, and backups go on", func() {
+		assert.Contains(t, shell.Type(t, "vector query docs --id 7,1001"), `{"n":7}`)
+		backups, err := minio.Catalog(t, objectstore.Bucket, namespace+"/q-qdrant").List(t.Context())
+		require.NoError(t, err)
+		require.Len(t, backups, 3)
+		assert.EqualValues(t, 1001, backups[2].Points)
+		assert.Contains(t, shell.Type(t, "kubectl get cronjob q-qdrant-backup -o 'jsonpath=suspend={.spec.suspend}'"), "suspend=false")
+		assert.Contains(t, shell.Type(t, "kubectl shepherd prune"), "kept 3 backups")
 	})
 	step(t, "a second run keeps the values, the keys and the pods", func() {
 		before := podsAndKeys(t, c, namespace)
-		assert.Regexp(t, `Phase: +Succeeded`, works("make install"))
+		assert.Regexp(t, `Phase: +Succeeded`, shell.Type(t, "make install"))
 		assert.Equal(t, before, podsAndKeys(t, c, namespace))
 	})
 	step(t, "old claims get neither the default profiles nor new keys", func() {
-		works(`helm uninstall q -n "$NAMESPACE"`)
+		typeFirstDay(t, shell, page[last:])
 		refused("make install", "docs/operations/uninstall.md")
-		works(`kubectl delete secret qdrant-keys -n "$NAMESPACE"`)
-		refused(install, "is of an earlier release")
+		shell.Type(t, "kubectl delete secret qdrant-keys")
+		refused(`make install VALUES="$profiles $DAY/cluster.yaml $DAY/four.yaml"`, "is of an earlier release")
 	})
 }
 
-// throughPortForward is "Connect" of docs/install.md, on free ports.
-const throughPortForward = `
-export QDRANT_API_KEY=$(kubectl -n "$NAMESPACE" get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}')
-kubectl -n "$NAMESPACE" get configmap q-qdrant-trust -o go-template='{{index .data "ca.crt"}}' >"$T/ca.crt"
-kubectl -n "$NAMESPACE" port-forward service/q-qdrant-proxy :6333 :6334 >"$T/forward" &
-trap "kill $!" EXIT
-until grep -qs -- '-> 6334' "$T/forward"; do kill -0 $!; sleep 0.2; done
-port() { sed -n "s/.*127.0.0.1:\([0-9]*\) -> $1/\1/p" "$T/forward"; }
-echo '{"id": 1, "vector": [1, 0]}' >"$T/one.jsonl"
-go run ./client/cmd/vector load "$T/one.jsonl" --collection one --target "localhost:$(port 6334)" --ca "$T/ca.crt" --server-name q-qdrant-proxy
-curl -sS --noproxy '*' --cacert "$T/ca.crt" --resolve "q-qdrant-proxy:$(port 6333):127.0.0.1" --header "api-key: $QDRANT_API_KEY" \
-  --header 'content-type: application/json' --data '{}' "https://q-qdrant-proxy:$(port 6333)/collections/one/points/count"
-`
+// typeFirstDay uses free local ports, and takes the good backup from the warning, as the page tells its reader.
+func typeFirstDay(t *testing.T, shell *manual.Shell, blocks []manual.Block) {
+	t.Helper()
+	free, err := qdrantprocess.FreePorts(t.Context(), 2)
+	require.NoError(t, err)
+	ports := strings.NewReplacer(
+		"6333:", fmt.Sprint(free[0], ":"), "localhost:6333", fmt.Sprint("localhost:", free[0]),
+		"6334:", fmt.Sprint(free[1], ":"), "localhost:6334", fmt.Sprint("localhost:", free[1]))
+	var said string
+	for _, block := range blocks {
+		if block.Language == "text" {
+			manual.RequirePrinted(t, block, said)
+			continue
+		}
+		said = shell.Type(t, ports.Replace(block.Text))
+		if _, rest, warned := strings.Cut(said, "restore it with --backup "); warned {
+			shell.Type(t, "GOOD="+strings.Fields(rest)[0])
+		}
+	}
+}
 
 // heldPulls refuses the nodes until the output of make install has said that they cannot pull.
 type heldPulls struct{ reported atomic.Bool }
@@ -157,7 +158,7 @@ func podsAndKeys(t *testing.T, c *cluster.Cluster, namespace string) map[string]
 	found := map[string]string{keys.Name: keys.ResourceVersion}
 	pods, err := c.Pods(t.Context(), namespace, "app in (qdrant, qdrant-shepherd, qdrant-proxy)")
 	require.NoError(t, err)
-	require.Len(t, pods, 6)
+	require.Len(t, pods, 7)
 	for _, pod := range pods {
 		found[pod.Name] = fmt.Sprint(pod.UID, pod.DeletionTimestamp, pod.Status.ContainerStatuses[0].RestartCount)
 	}

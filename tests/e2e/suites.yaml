@@ -39,10 +39,10 @@ suites:
     tests: [TestInstall, TestHelm4, TestQuickStart]
     uses: []
   - name: install
-    subject: the way from a clone to a tested release with `make install`, the preflight and the plugin
-    minutes: 5
+    subject: the commands of the first day, from `make install` to a restore
+    minutes: 10
     tests: [TestMakeInstall]
-    needs: [nginx]
+    needs: [minio, nginx]
     uses: []
   - name: disruptions
     subject: the chart without shepherd while pods and nodes go

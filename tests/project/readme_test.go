@@ -36,5 +36,5 @@ func TestTheReadmeBeginsWithRealCommands(t *testing.T) {
 			assert.FileExists(t, filepath.Join(root, words[5]))
 		}
 	}
-	assert.Equal(t, []string{"make up", "make test", "helm install", "helm install", "docker compose", "make test-e2e", "make publish"}, commands)
+	assert.Equal(t, []string{"make up", "make test", "make install", "helm install", "docker compose", "make test-e2e", "make publish"}, commands)
 }

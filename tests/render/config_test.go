@@ -2,7 +2,6 @@ package render
 
 import (
 	"encoding/json"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -39,6 +38,7 @@ var settings = []setting{
 	{"service.metrics_prefix", `metrics: {prefix: qdrant_}`, "qdrant_"},
 	{"service.max_request_size_mb", `server: {maxRequestSizeMb: 64}`, number("64")},
 	{"service.max_workers", `server: {maxWorkers: 7}`, number("7")},
+	{"service.http_keep_alive_timeout_sec", withShepherd, number("120")},
 	{"service.enable_cors", `server: {cors: true}`, true},
 	{"service.enable_static_content", `server: {dashboard: false}`, false},
 	{"service.slow_query_secs", `server: {slowQuerySecs: 0.5}`, number("0.5")},

@@ -17,7 +17,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/golden"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
 )
 

@@ -599,8 +599,8 @@ func (p *peer) withoutSidecar(t *testing.T) *peer {
 	script, err := os.ReadFile(path)
 	require.NoError(t, err)
 	for from, to := range map[string]string{
-		"set -euo pipefail\n": "set -euo pipefail\nunset EPOCHSECONDS\nEPOCHSECONDS=0\n",
-		"    sleep 1\n":       "    EPOCHSECONDS=$((EPOCHSECONDS + 1))\n",
+		"set -euo pipefail\n":   "set -euo pipefail\nunset EPOCHSECONDS\nEPOCHSECONDS=0\n",
+		"    fi\n    sleep 1\n": "    fi\n    EPOCHSECONDS=$((EPOCHSECONDS + 1))\n",
 	} {
 		require.Contains(t, string(script), from)
 		script = bytes.Replace(script, []byte(from), []byte(to), 1)

@@ -85,7 +85,7 @@ func TestACompleteClusterMeetsEveryNeed(t *testing.T) {
 		assert.Equal(t, want, f.Status, f)
 		assert.Nil(t, f.Values, f)
 	}
-	assert.Len(t, report.Findings, len(checks)-4, "all but node upgrades, the scratch volume, backup identity and other APIs")
+	assert.Len(t, report.Findings, len(checks)-5, "all but the CPU target, node upgrades, the scratch volume, backup identity and other APIs")
 }
 
 const (

@@ -18,7 +18,7 @@ import (
 const defaults = `
 replicas: 3
 autoscaling: {minReplicas: 3, maxReplicas: 10, targetCPUUtilizationPercentage: 70}
-resources: {requests: {cpu: 500m, memory: 1Gi}}
+resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 4Gi}}
 podAntiAffinity: soft
 zoneSpread: {mode: soft, topologyKey: topology.kubernetes.io/zone}
 persistence: {data: {size: 10Gi}, snapshots: {enabled: true, size: 10Gi}, audit: {size: 10Gi}}
