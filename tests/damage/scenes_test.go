@@ -44,7 +44,7 @@ func returnsFirst(r *release, send request) {
 	r.damageInAPowerCut(fatalFile)
 	damaged.start()
 	third.start()
-	damaged.awaitLog("may return")
+	damaged.awaitLog("waiting for at most")
 	damaged.startNow()
 	third.gets(send)
 }

@@ -142,13 +142,13 @@ func TestAnExportContinues(t *testing.T) {
 	release := cluster.Server(0).FailCalls(qdranttest.CallFault{Method: "Scroll", Code: codes.PermissionDenied, Message: "no", After: 3})
 	failed := d.run("export", "docs", out, "--page-size", "50")
 	assert.Equal(t, commandline.ExitFailed, failed.code)
-	assert.Contains(t, failed.err, "150 rows are written: the same command continues there")
+	assert.Contains(t, failed.err, "116 rows are written: the same command continues there", "a small first page, and two of 50")
 	release()
 	before := len(cluster.Calls())
 	finished := d.run("export", "docs", out, "--page-size", "50")
-	assert.Contains(t, finished.err, "continuing at row 150")
+	assert.Contains(t, finished.err, "continuing at row 116")
 	assert.Contains(t, finished.out, "wrote 300 rows")
-	assert.Less(t, len(cluster.Calls())-before, 9)
+	assert.Less(t, len(cluster.Calls())-before, 10)
 	assert.NoFileExists(t, out+".progress")
 	assert.Contains(t, d.does("load", out, "--collection", "again"), "loaded 300 rows")
 
@@ -177,7 +177,7 @@ func TestAnExportContinuesOnlyItsOwnRows(t *testing.T) {
 	args := []string{"export", "docs", out, "--no-payload", "--no-ids", "--page-size", "50"}
 	interrupt := func() {
 		defer cluster.Server(0).FailCalls(qdranttest.CallFault{Method: "Scroll", Code: codes.PermissionDenied, Message: "no", After: 3})()
-		require.Contains(t, d.run(append(args, "--restart")...).err, "150 rows are written")
+		require.Contains(t, d.run(append(args, "--restart")...).err, "116 rows are written")
 	}
 
 	interrupt()
