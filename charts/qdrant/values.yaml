@@ -1219,7 +1219,7 @@ proxy:
     requests: {cpu: 100m, memory: 64Mi}
     # -- Limits.
     # @type: amounts
-    limits: {memory: 256Mi}
+    limits: {memory: 512Mi}
 
 # -- An Ingress for the REST API.
 ingress:

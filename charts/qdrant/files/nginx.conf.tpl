@@ -158,10 +158,11 @@ http {
 
     # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
     # soon after it has turned unready. A Service offers the pod of a lost node for about 50 seconds, so a search tries
-    # six connections within the five seconds for which clients wait.
+    # five connections within the five seconds for which clients wait. The further tries are for a burst, in which a
+    # healthy server takes long for its TLS handshakes.
     {{- range $api, $port := dict "rest" 6333 "grpc" 6334 }}
     upstream {{ $api }}-searches {
-        {{- range until 6 }}
+        {{- range until 15 }}
         server {{ include "qdrant.proxy.searches" $ }}:{{ $port }} max_fails=0;
         {{- end }}
         keepalive 32;
@@ -260,7 +261,7 @@ http {
         }
         {{- if $proxy.spreadSearches }}
         location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
-            proxy_connect_timeout 500ms;
+            proxy_connect_timeout 1s;
             proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
         }
         {{- end }}
@@ -323,7 +324,7 @@ http {
         {{- end }}
         {{- if $proxy.spreadSearches }}
         location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
-            grpc_connect_timeout 500ms;
+            grpc_connect_timeout 1s;
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-searches;
         }
         {{- end }}

@@ -1314,7 +1314,7 @@ spec:
                   - sleep 30; kill -QUIT 1; while kill -0 1; do sleep 1; done
           resources:
             limits:
-              memory: 256Mi
+              memory: 512Mi
             requests:
               cpu: 100m
               memory: 64Mi
