@@ -48,9 +48,9 @@ func (a allowance) seen(r Run) bool {
 	return slices.ContainsFunc(r.tests, func(t [2]string) bool { return a.of(t[0]) && (t[1] == a.test || t[1] == top) })
 }
 
-// leftToTestAll reports whether a run skips a test by design: it is slow, or it needs a server in a run of `make test`.
+// leftToTestAll reports whether a run skips a test by design: it is slow, or it needs a server in a run of unit tests.
 func leftToTestAll(run string, s Skip) bool {
-	withoutServers := run == "test" || run == "race"
+	withoutServers := slices.Contains([]string{"test", "race", "rest", "rest-race"}, run)
 	needsServer := strings.HasPrefix(s.Reason, "QDRANT_BIN is not set")
 	return s.Reason == slowtest.Reason || withoutServers && needsServer
 }
