@@ -1,16 +1,11 @@
 package migration
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"runtime"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -19,7 +14,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/racedetector"
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -36,6 +30,7 @@ func TestTheVerdict(t *testing.T) {
 	for name, scene := range map[string]func(move, string){
 		"declared": intoADeclaredCollection, "inhabited": intoOneWithPoints, "moved": fromAnotherAddress, "written": besideAWriter,
 		"numbers": withOddNumbers, "large": withLargePayloads, "rest": fromAPortForREST, "merged": fromTwoSources,
+		"overtaken": overtakenInTheFirstPass, "overtaken-later": overtakenInALaterPass, "added": besideANewCollection,
 	} {
 		t.Run(name, func(t *testing.T) {
 			m.TB = t
@@ -76,14 +71,17 @@ func intoOneWithPoints(m move, name string) {
 	m.atRelease("GET", name+"/points/9", "")
 }
 
+func (m move) secondSource(name string) move {
+	m.source = qdrantprocess.Start(m, 1, qdrantprocess.Options{}).Servers[0]
+	m.atSource("PUT", name, oneNumber)
+	m.atSource("PUT", name+"/points?wait=true", `{"points": [{"id": 9, "vector": [9]}]}`)
+	return m
+}
+
 func fromTwoSources(m move, name string) {
 	m.atRelease("PUT", name, oneNumber)
 	m.succeeds(m.migration(name, "--into-existing", "--yes"))
-	second := m
-	second.source = qdrantprocess.Start(m, 1, qdrantprocess.Options{}).Servers[0]
-	second.atSource("PUT", name, oneNumber)
-	second.atSource("PUT", name+"/points?wait=true", `{"points": [{"id": 9, "vector": [9]}]}`)
-	second.fails(name, "--into-existing", "--yes")
+	m.secondSource(name).fails(name, "--into-existing", "--yes")
 	assert.Contains(m, m.fails(name, "--delete", "--yes"), "nothing was changed")
 	m.atRelease("GET", name+"/points/9", "")
 }
@@ -94,29 +92,6 @@ func fromAnotherAddress(m move, name string) {
 	other := "--target=passthrough:///" + m.source.GRPC()
 	assert.Contains(m, m.fails(name, other, "--delete", "--yes"), "copied from --target "+m.source.GRPC())
 	assert.Contains(m, m.succeeds(m.migration(name, other, "--into-existing", "--delete", "--yes")), equal)
-}
-
-// besideAWriter replaces a point by another one when the comparison counts, so the count stays right.
-func besideAWriter(m move, name string) {
-	write := sync.OnceFunc(func() {
-		const swap = `{"operations": [{"delete": ` + firstPoint + `}, {"upsert": {"points": [{"id": 3, "vector": [3]}]}}]}`
-		_, err := resttest.SendJSON(context.Background(), fullKey, "POST", m.source.URL()+"/collections/"+name+"/points/batch?wait=true", swap)
-		assert.NoError(m, err)
-	})
-	h2c := new(http.Protocols)
-	h2c.SetUnencryptedHTTP2(true)
-	relay := httptest.NewUnstartedServer(&httputil.ReverseProxy{Transport: &http.Transport{Protocols: h2c}, Rewrite: func(r *httputil.ProxyRequest) {
-		r.Out.URL.Scheme, r.Out.URL.Host = "http", m.source.GRPC()
-		if strings.HasSuffix(r.In.URL.Path, "/Count") {
-			write()
-		}
-	}})
-	relay.Config.Protocols = h2c
-	relay.Start()
-	defer relay.Close()
-	flags := []string{name, "--target", relay.Listener.Addr().String(), "--delete", "--yes"}
-	assert.Contains(m, m.fails(flags...), "a writer is still running")
-	assert.Contains(m, m.succeeds(m.migration(flags...)), equal)
 }
 
 func withOddNumbers(m move, name string) {

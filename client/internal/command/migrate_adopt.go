@@ -47,6 +47,22 @@ func (p *pair) voidOtherRecord(ctx context.Context) error {
 	return metadata.Write(ctx, p.to.db.Raw(), p.to.name, metadata.Migration, migrationRecord{})
 }
 
+// checkRecord reads the record again, because the run of another source may have voided it since the plan.
+func (p *pair) checkRecord(ctx context.Context) error {
+	info, err := p.to.c.Info(ctx)
+	if err != nil {
+		return fmt.Errorf("at the destination: %w", err)
+	}
+	stored, err := metadata.Read[migrationRecord](info.Raw, metadata.Migration)
+	if err != nil {
+		return fmt.Errorf("collection %s at the destination: %w", p.to.name, err)
+	}
+	if p.m.stateOf(stored, p.record) == foreignCollection {
+		return fmt.Errorf("another source was migrated into collection %s meanwhile, so writing to it needs --into-existing --yes", p.to.name)
+	}
+	return nil
+}
+
 // isEmpty is false where no exact count can show it.
 func (d *destination) isEmpty(ctx context.Context) (bool, error) {
 	info, err := d.c.Info(ctx)

@@ -253,6 +253,9 @@ func (p *pair) finish(ctx context.Context) error {
 	if err := p.setAliases(ctx); err != nil {
 		return err
 	}
+	if err := p.checkRecord(ctx); err != nil {
+		return err
+	}
 	p.record.Finished = true
 	p.plan.State = finishedCopy
 	return metadata.Write(ctx, p.to.db.Raw(), p.to.name, metadata.Migration, p.record)

@@ -46,7 +46,7 @@ func (s side) get(ctx context.Context, ids []vector.ID) documents {
 
 // batchSize is the most points in a page, within the strict modes of both sides.
 func (p *pair) batchSize() int {
-	return readableAtOnce(readableAtOnce(p.m.pageSize, p.from.info), p.to.info)
+	return readableAtOnce(readableAtOnce(p.from.largestPage(p.m.pageSize), p.from.info), p.to.info)
 }
 
 // scan reads both sides whole, and keeps the ids that differ.
@@ -226,6 +226,9 @@ func (p *pair) deleteSurplus(ctx context.Context, batch idBatch) error {
 			return fmt.Errorf("at the source: %w", err)
 		}
 		present[one.ID] = true
+	}
+	if err := p.checkRecord(ctx); err != nil {
+		return err
 	}
 	absent := slices.DeleteFunc(batch.IDs, func(id vector.ID) bool { return present[id] })
 	p.plan.Deleted += int64(len(absent))

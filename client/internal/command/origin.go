@@ -58,6 +58,16 @@ func (o *origin) losesPrecision() bool {
 	return false
 }
 
+// largestPage lowers the default of --page-size for multi-vectors, because points of a megabyte may follow small ones.
+func (o *origin) largestPage(size int) int {
+	for _, params := range o.dense() {
+		if params.GetMultivectorConfig() != nil && !o.s.flags.Changed("page-size") {
+			return firstPage
+		}
+	}
+	return size
+}
+
 // reporter shows the progress. The total is an estimate if the collection allows no more.
 func (o *origin) reporter(ctx context.Context, name string, done int) (*reporter, error) {
 	var options []vector.Option
@@ -81,7 +91,7 @@ type cursor struct {
 // through all returns only one of the points that have the same id.
 func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option) iter.Seq2[[]document, error] {
 	return func(yield func([]document, error) bool) {
-		sizes := newPager(o.pageSize)
+		sizes := newPager(o.largestPage(o.pageSize))
 		for keys := o.keys(); at.Key < len(keys); {
 			var page vector.Page[document]
 			from, err := vector.ParseID(cmp.Or(at.Next, "0"))
