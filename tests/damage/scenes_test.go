@@ -106,6 +106,7 @@ func TestOtherScenes(t *testing.T) {
 		"2 replicas, all damaged":        {peers: 3, replicas: 2, scene: allAreDamaged},
 		"3 replicas, all damaged":        {peers: 3, replicas: 3, scene: allAreDamaged},
 		"the twin is Dead":               {peers: 3, replicas: 2, scene: twinIsDead},
+		"the Dead twin is not loaded":    {peers: 3, replicas: 2, scene: deadTwinIsNotLoaded},
 		"the twin has lost its volume":   {peers: 3, replicas: 2, scene: twinHasLostItsVolume},
 		"the consensus had stopped":      {peers: 3, replicas: 2, scene: consensusHadStopped},
 		"a snapshot ends the suspension": {peers: 3, replicas: 2, scene: snapshotEndsTheSuspension},
@@ -163,6 +164,22 @@ func twinIsDead(r *release) {
 	r.leaveBehind(r.pods[1])
 	damaged.kill()
 	damaged.damage("docs", fatalFile)
+	r.startRest()
+	r.continueFromTheDeadTwin()
+}
+
+// deadTwinIsNotLoaded: the twin fails at one start only, as on a full disk.
+func deadTwinIsNotLoaded(r *release) {
+	damaged, twin := r.pods[0], r.pods[1]
+	r.leaveBehind(twin)
+	damaged.kill()
+	damaged.damage("docs", fatalFile)
+	repair := twin.damage("docs", fatalFile)
+	r.startRest()
+	twin.awaitLeader()
+	repair()
+	require.NoError(r.t, os.Remove(twin.path("storage/collections/docs/shard_0.initializing")))
+	twin.kill()
 	r.startRest()
 	r.continueFromTheDeadTwin()
 }

@@ -119,6 +119,30 @@ func TestStartRemovesOnlyItsOwnFlag(t *testing.T) {
 	}
 }
 
+// A snapshot of the consensus makes a suspended replica Active, and the pod can restart before the script undoes that.
+func TestStartLoadsNoReplicaThatHasMissedWrites(t *testing.T) {
+	t.Parallel()
+	p := newPeer(t, "q-qdrant-0", "").replica(t).file(t, statesFile, replicaStates(true, `"1":"Active","2":"Active"`))
+	p.file(t, notLoaded, segment).file(t, ".shepherd/damaged/c/0/outdated", "").file(t, "../init/start-now", "")
+	p.start(t).arguments(t)
+	assert.True(t, p.has(notLoaded))
+	assert.Contains(t, p.read(statesFile), `"1":"Dead"`)
+}
+
+// Qdrant leaves the flag of a shard that it deletes, and gives its number to the next shard key.
+func TestADeletedShardLosesItsFlag(t *testing.T) {
+	t.Parallel()
+	const server = `#!/bin/sh
+		rm -r storage/collections/c/0
+		for _ in $(seq 3000); do [ -e storage/` + notLoaded + ` ] || exit 0; sleep 0.01; done`
+	p := newPeer(t, "q-qdrant-0", withShepherd).replica(t, "version.info")
+	p.file(t, statesFile, replicaStates(true, `"1":"Active","2":"Dead"`)).file(t, "../init/start-now", "")
+	p.file(t, "../shepherd/arguments", "").file(t, "../qdrant", server)
+	require.NoError(t, <-p.start(t).done)
+	assert.Contains(t, p.stderr.String(), "starts as ManualRecovery")
+	assert.False(t, p.has(notLoaded))
+}
+
 func TestWhatAKilledDeleteLeavesIsNoDamage(t *testing.T) {
 	t.Parallel()
 	type remains struct {

@@ -78,12 +78,14 @@ set_aside() {
   say "warning: $2 is empty or missing"
 }
 # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
-# keeps its flag, because the server may have deleted a part of it.
+# keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+# snapshot of the consensus has made Active.
 reconsider() {
-  [ -s "$1" ] || return 0
+  local replica=$1 flag=$2
+  [ -s "$flag" ] || return 0
   case $state in
-    Active | '') rm "$1" ;;
-    ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+    Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+    ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
   esac
 }
 # check_replica finds the damage with which the server would start, and lose points.
@@ -91,7 +93,7 @@ check_replica() {
   local replica=$1 collection=${1%/*} segment file
   local flag=$collection/shard_${replica##*/}.initializing
   read_states "$replica"
-  reconsider "$flag"
+  reconsider "$replica" "$flag"
   if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
   if [[ $states = *'"is_local":false'* ]]; then
     finish_drop "$replica"

@@ -106,6 +106,14 @@ isolate_dummies() {
   for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
 }
 {{- if .shepherd }}
+# await_snapshot gives the server ten seconds to finish a snapshot of the consensus, whose position it stores last. After
+# an earlier kill, the leader would send the snapshot again.
+await_snapshot() {
+  for _ in {1..100}; do
+    if fenced || [[ ! $1/replica_state.json -nt storage/raft_state.json ]]; then return; fi
+    sleep 0.1
+  done
+}
 # A snapshot of the consensus overwrites the states.
 has_active_dummy() {
   local replica flag
@@ -113,9 +121,12 @@ has_active_dummy() {
     flag=${replica%/*}/shard_${replica##*/}.initializing
     [ -s "$flag" ] || continue
     read_states "$replica"
-    if [ "$state" = Active ]; then return 0; fi
-    # The server leaves the flag of a Dummy that it drops, and the shard may come back.
-    if [[ $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
+    if [ "$state" = Active ]; then
+      await_snapshot "$replica"
+      return 0
+    fi
+    # The server leaves the flag of a Dummy that it drops or deletes, and a shard of that number may come back.
+    if [[ ! -d $replica || $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
   done
   return 1
 }

@@ -202,6 +202,7 @@ enforce() {
     kill -0 "$server" || return 0
     sleep 0.5
   done
+  kill -0 "$server" || return 0
   # The fence may be over before a large process has ended.
   : > /qdrant/init/killed || true
   kill -KILL "$server"

@@ -45,7 +45,7 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 	defer cancel()
 	var verdicts strings.Builder
 	wait := ""
-	for i, decision := range decideDummies(others, dummies, w.recoveryLimits()) {
+	for i, decision := range decideDummies(others, dummies, w.recoveryLimits(ctx)) {
 		d := dummies[i]
 		if decision.deactivateBy != 0 {
 			w.deactivate(ctx, others, d.name, d.peer, decision.deactivateBy)
@@ -58,10 +58,18 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 	answer(response, http.StatusOK, verdicts.String()+"wait="+wait)
 }
 
-func (w *watcher) recoveryLimits() recoveryLimits {
+func (w *watcher) recoveryLimits(ctx context.Context) recoveryLimits {
 	free, size, err := w.options.Space(w.options.Storage)
 	room := plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
-	return recoveryLimits{room: room, version: serverversion.Parse(w.options.ServerVersion)}
+	return recoveryLimits{room: room, version: serverversion.Parse(w.options.ServerVersion), paused: w.paused(ctx)}
+}
+
+// paused is false while the API server does not answer, so that replicas heal without it.
+func (w *watcher) paused(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, w.options.AskTimeout)
+	defer cancel()
+	set, err := w.options.Kubernetes.StatefulSet(ctx)
+	return err == nil && set.Paused
 }
 
 // lookAtOthers finds the peers without the own server, which would list them.
@@ -164,7 +172,7 @@ func (w *watcher) reconcileDummy(ctx context.Context, p topology.ClusterState, n
 	if err != nil { // it is being recovered, or gone
 		return
 	}
-	decision := decideRunningDummy(p, d, w.recoveryLimits())
+	decision := decideRunningDummy(p, d, w.recoveryLimits(ctx))
 	if decision.outdated && !d.outdated {
 		file := path.Join(w.options.Storage, preservedDir, name, outdatedFile)
 		if err := os.WriteFile(file, nil, 0o600); err != nil {

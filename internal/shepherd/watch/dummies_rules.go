@@ -39,6 +39,8 @@ type recoveryLimits struct {
 	room plan.Room
 	// version is that of the own server, which may have been rolled back onto intact data of a newer one.
 	version serverversion.Minor
+	// paused: an operator may want to salvage the files.
+	paused bool
 }
 
 func (l recoveryLimits) allow(p topology.ClusterState, twin topology.Replica) bool {
@@ -47,7 +49,7 @@ func (l recoveryLimits) allow(p topology.ClusterState, twin topology.Replica) bo
 		versions[serverversion.Parse(m.Version)] = true
 	}
 	delete(versions, serverversion.Minor{})
-	return len(versions) <= 1 && l.room.Holds(twin.Bytes)
+	return !l.paused && len(versions) <= 1 && l.room.Holds(twin.Bytes)
 }
 
 // dummyDecision has the verdict for a start right now.

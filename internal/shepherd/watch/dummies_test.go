@@ -56,6 +56,7 @@ func TestDecideDummies(t *testing.T) {
 		"a rollback":                {cluster: with(dead, active).version(1, "1.19.0", 0).version(2, "1.19.0", 0), limits: older, verdict: startSuspended},
 		"a damaged twin has served": {cluster: with(active, active).dummy(1, 0), outdated: true, verdict: startSuspended},
 		"no room":                   {cluster: with(dead, active), limits: noRoom, verdict: startSuspended},
+		"a pause":                   {cluster: with(active, active), limits: recoveryLimits{paused: true}, verdict: startSuspended},
 	} {
 		volume := damagedVolume(test.storedTwin)
 		if test.outdated {
@@ -97,6 +98,7 @@ func TestDecideRunningDummy(t *testing.T) {
 		"it is asked for the shard": {cluster: asked(active).dummy(0, 0), want: deactivated},
 		"its peer disagrees":        {cluster: idle().change(0, missedAnAbort), want: deactivated},
 		"no room":                   {cluster: asked(active).dummy(0, 0), limits: noRoom, want: left},
+		"a pause":                   {cluster: asked(active).dummy(0, 0), limits: recoveryLimits{paused: true}, want: left},
 		"nobody has asked":          {cluster: idle(), want: left},
 		"an intact source":          {cluster: asked(active)},
 		"the twin is Dead":          {cluster: asked(dead).dummy(0, 0)},

@@ -292,12 +292,14 @@ data:
       say "warning: $2 is empty or missing"
     }
     # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
-    # keeps its flag, because the server may have deleted a part of it.
+    # keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+    # snapshot of the consensus has made Active.
     reconsider() {
-      [ -s "$1" ] || return 0
+      local replica=$1 flag=$2
+      [ -s "$flag" ] || return 0
       case $state in
-        Active | '') rm "$1" ;;
-        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+        Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+        ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
       esac
     }
     # check_replica finds the damage with which the server would start, and lose points.
@@ -305,7 +307,7 @@ data:
       local replica=$1 collection=${1%/*} segment file
       local flag=$collection/shard_${replica##*/}.initializing
       read_states "$replica"
-      reconsider "$flag"
+      reconsider "$replica" "$flag"
       if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
       if [[ $states = *'"is_local":false'* ]]; then
         finish_drop "$replica"
@@ -544,12 +546,14 @@ data:
       say "warning: $2 is empty or missing"
     }
     # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
-    # keeps its flag, because the server may have deleted a part of it.
+    # keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+    # snapshot of the consensus has made Active.
     reconsider() {
-      [ -s "$1" ] || return 0
+      local replica=$1 flag=$2
+      [ -s "$flag" ] || return 0
       case $state in
-        Active | '') rm "$1" ;;
-        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+        Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+        ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
       esac
     }
     # check_replica finds the damage with which the server would start, and lose points.
@@ -557,7 +561,7 @@ data:
       local replica=$1 collection=${1%/*} segment file
       local flag=$collection/shard_${replica##*/}.initializing
       read_states "$replica"
-      reconsider "$flag"
+      reconsider "$replica" "$flag"
       if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
       if [[ $states = *'"is_local":false'* ]]; then
         finish_drop "$replica"
@@ -665,6 +669,14 @@ data:
       await_verdicts
       for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
     }
+    # await_snapshot gives the server ten seconds to finish a snapshot of the consensus, whose position it stores last. After
+    # an earlier kill, the leader would send the snapshot again.
+    await_snapshot() {
+      for _ in {1..100}; do
+        if fenced || [[ ! $1/replica_state.json -nt storage/raft_state.json ]]; then return; fi
+        sleep 0.1
+      done
+    }
     # A snapshot of the consensus overwrites the states.
     has_active_dummy() {
       local replica flag
@@ -672,9 +684,12 @@ data:
         flag=${replica%/*}/shard_${replica##*/}.initializing
         [ -s "$flag" ] || continue
         read_states "$replica"
-        if [ "$state" = Active ]; then return 0; fi
-        # The server leaves the flag of a Dummy that it drops, and the shard may come back.
-        if [[ $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
+        if [ "$state" = Active ]; then
+          await_snapshot "$replica"
+          return 0
+        fi
+        # The server leaves the flag of a Dummy that it drops or deletes, and a shard of that number may come back.
+        if [[ ! -d $replica || $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
       done
       return 1
     }
@@ -788,6 +803,7 @@ data:
         kill -0 "$server" || return 0
         sleep 0.5
       done
+      kill -0 "$server" || return 0
       # The fence may be over before a large process has ended.
       : > /qdrant/init/killed || true
       kill -KILL "$server"
@@ -1229,7 +1245,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 70c49bd34946081f3b4ca780ff09876484cda1b89ea59322f474df6390a02578
+        checksum/config: 81f4df314d87a77e5ca8af16c568f055254ecbaf17781941af0d04322f5a9dfb
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

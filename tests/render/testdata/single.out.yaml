@@ -207,12 +207,14 @@ data:
       say "warning: $2 is empty or missing"
     }
     # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
-    # keeps its flag, because the server may have deleted a part of it.
+    # keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+    # snapshot of the consensus has made Active.
     reconsider() {
-      [ -s "$1" ] || return 0
+      local replica=$1 flag=$2
+      [ -s "$flag" ] || return 0
       case $state in
-        Active | '') rm "$1" ;;
-        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+        Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+        ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
       esac
     }
     # check_replica finds the damage with which the server would start, and lose points.
@@ -220,7 +222,7 @@ data:
       local replica=$1 collection=${1%/*} segment file
       local flag=$collection/shard_${replica##*/}.initializing
       read_states "$replica"
-      reconsider "$flag"
+      reconsider "$replica" "$flag"
       if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
       if [[ $states = *'"is_local":false'* ]]; then
         finish_drop "$replica"
@@ -455,12 +457,14 @@ data:
       say "warning: $2 is empty or missing"
     }
     # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
-    # keeps its flag, because the server may have deleted a part of it.
+    # keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+    # snapshot of the consensus has made Active.
     reconsider() {
-      [ -s "$1" ] || return 0
+      local replica=$1 flag=$2
+      [ -s "$flag" ] || return 0
       case $state in
-        Active | '') rm "$1" ;;
-        ManualRecovery) mv "$1" "${1%.*}.suspended" ;;
+        Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+        ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
       esac
     }
     # check_replica finds the damage with which the server would start, and lose points.
@@ -468,7 +472,7 @@ data:
       local replica=$1 collection=${1%/*} segment file
       local flag=$collection/shard_${replica##*/}.initializing
       read_states "$replica"
-      reconsider "$flag"
+      reconsider "$replica" "$flag"
       if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
       if [[ $states = *'"is_local":false'* ]]; then
         finish_drop "$replica"
@@ -576,6 +580,14 @@ data:
       await_verdicts
       for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
     }
+    # await_snapshot gives the server ten seconds to finish a snapshot of the consensus, whose position it stores last. After
+    # an earlier kill, the leader would send the snapshot again.
+    await_snapshot() {
+      for _ in {1..100}; do
+        if fenced || [[ ! $1/replica_state.json -nt storage/raft_state.json ]]; then return; fi
+        sleep 0.1
+      done
+    }
     # A snapshot of the consensus overwrites the states.
     has_active_dummy() {
       local replica flag
@@ -583,9 +595,12 @@ data:
         flag=${replica%/*}/shard_${replica##*/}.initializing
         [ -s "$flag" ] || continue
         read_states "$replica"
-        if [ "$state" = Active ]; then return 0; fi
-        # The server leaves the flag of a Dummy that it drops, and the shard may come back.
-        if [[ $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
+        if [ "$state" = Active ]; then
+          await_snapshot "$replica"
+          return 0
+        fi
+        # The server leaves the flag of a Dummy that it drops or deletes, and a shard of that number may come back.
+        if [[ ! -d $replica || $states = *'"is_local":false'* ]]; then rm -f "$flag"; fi
       done
       return 1
     }
@@ -699,6 +714,7 @@ data:
         kill -0 "$server" || return 0
         sleep 0.5
       done
+      kill -0 "$server" || return 0
       # The fence may be over before a large process has ended.
       : > /qdrant/init/killed || true
       kill -KILL "$server"
@@ -878,7 +894,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 0730036685de33421a1288d60b2900c87ba1e876e9d07d0c1aa1cf86a780ada9
+        checksum/config: 6e62a44f79e72a65f4fda882108e99cf3692f2db77e888203ebc550c3c55cc84
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
