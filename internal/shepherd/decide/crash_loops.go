@@ -26,7 +26,7 @@ func CrashLoops(f Snapshot, p topology.ClusterState) []Task {
 		}
 	}
 	if len(crashing) == 0 {
-		return keptPods(f, p.At)
+		return keptPods(f, p)
 	}
 	pod := crashing[0]
 	return []Task{deletePod{pod: pod, description: describe("deleting pod %s so that it gets revision %s: its server crashes on the old one", pod.Name, f.StatefulSet.Revision)}}

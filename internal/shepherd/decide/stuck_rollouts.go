@@ -7,21 +7,23 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // keptPods returns the task to replace one pod that stays unready on an old revision, although the new one works. The
 // guard refuses that deletion to Kubernetes, which replaces no other pod meanwhile.
-func keptPods(f Snapshot, now time.Time) []Task {
+func keptPods(f Snapshot, p topology.ClusterState) []Task {
 	set := f.StatefulSet
 	tried := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Revision == set.Revision })
-	fails := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Revision == set.Revision && !pod.Ready })
+	quorum, _ := p.Quorum() // without it, no revision becomes ready
+	fails := quorum && slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Revision == set.Revision && !pod.Ready })
 	proceeds := slices.ContainsFunc(f.Pods, func(pod kube.Pod) bool { return pod.Deleting })
 	manual := set.OnDelete || set.Paused
 	if !tried || fails || proceeds || manual {
 		return nil
 	}
 	for _, pod := range f.Pods {
-		if set.Outdated(pod) && !pod.Starting && unreadyFor(pod, now) >= slowStart {
+		if set.Outdated(pod) && !pod.Starting && unreadyFor(pod, p.At) >= slowStart {
 			return []Task{deletePod{pod: pod, description: describe("deleting pod %s so that it gets revision %s: it stays unready on the old one", pod.Name, set.Revision)}}
 		}
 	}

@@ -30,6 +30,7 @@ func TestAPodThatTheGuardKeepsOnAnOldRevision(t *testing.T) {
 		"not while the new revision fails": {func(s *scene) { s.crash(2) }, 0},
 		"not before that was tried":        {func(s *scene) { s.f.Pods[2].Revision = "old" }, 0},
 		"not while that stays unready":     {func(s *scene) { s.f.Pods[2].Ready = false }, 0},
+		"when that only lacks a majority":  {func(s *scene) { s.f.Pods[2].Ready = false; s.Silence(0); s.Silence(1) }, 1},
 		"not while the rollout proceeds":   {func(s *scene) { s.f.Pods[1].Deleting = true }, 0},
 		"not below the partition":          {func(s *scene) { s.f.StatefulSet.Partition = 2 }, 0},
 		"not with OnDelete":                {func(s *scene) { s.f.StatefulSet.OnDelete = true }, 0},
