@@ -99,7 +99,7 @@ func TestBackups(t *testing.T) {
 			if factor != 2 {
 				flags += fmt.Sprint(" --replication-factor ", factor)
 			}
-			blocks := runbookFrom(t, "restore.md", "## Prepare")
+			blocks := runbookFrom(t, "restore.md", "Prepare")
 			script := strings.ReplaceAll(strings.Join(blocks[:4], ""), "kubectl shepherd restore", "kubectl shepherd restore"+flags)
 			require.Contains(t, target.shell(t, filepath.Dir(identity.File), "PREFIX="+prefix+"\n"+script), "restored "+allCollections)
 

@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/manual"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -27,16 +26,17 @@ func runbook(t *testing.T, name string) []string {
 	return runbookFrom(t, name, "")
 }
 
-// runbookFrom returns those blocks that follow a text, such as a heading.
-func runbookFrom(t *testing.T, name, text string) (blocks []string) {
+// runbookFrom returns those blocks that follow a heading.
+func runbookFrom(t *testing.T, name, heading string) (blocks []string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operations/" + name)
-	require.NoError(t, err)
-	_, rest, found := strings.Cut(string(page), text)
-	require.True(t, found, "%s lacks %q", name, text)
-	for _, block := range regexp.MustCompile("(?s)```bash\n(.*?)```").FindAllStringSubmatch(rest, -1) {
-		blocks = append(blocks, block[1])
+	reached := heading == ""
+	for _, block := range manual.Blocks(t, "operations/"+name) {
+		reached = reached || block.Heading == heading
+		if reached && block.Language == "bash" {
+			blocks = append(blocks, block.Text)
+		}
 	}
+	require.NotEmpty(t, blocks, "%s has no commands under the heading %q", name, heading)
 	return blocks
 }
 

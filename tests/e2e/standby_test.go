@@ -219,7 +219,7 @@ func (r *regions) run(t *testing.T, block standbyBlock) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)
 	defer cancel()
-	script := runbookFrom(t, "standby.md", "\n## "+block.heading+"\n")[block.index]
+	script := runbookFrom(t, "standby.md", block.heading)[block.index]
 	output, err := r.command(ctx, script).CombinedOutput()
 	t.Logf("%s\n%s", script, output)
 	require.NoError(t, err)
