@@ -55,6 +55,9 @@ func hideWhatTheReleaseSets(parent *cobra.Command) {
 		flags.VisitAll(func(flag *pflag.Flag) {
 			flag.Usage = strings.TrimSuffix(flag.Usage, " ("+variable(flag.Name)+")")
 		})
+		if pathOf(cmd) == "volume-snapshots" { // without the flag, tend lists the sets of its release
+			flags.Lookup("statefulset").Usage = "list the sets of this StatefulSet, also if its release is gone"
+		}
 		hideWhatTheReleaseSets(cmd)
 	}
 }
