@@ -78,10 +78,8 @@ func (o Options) vectorsOf(points int) (name string, vectors wordvectors.Data, e
 // machine does falls on each of them.
 func (s *session) installedWith(ctx context.Context, name string, vectors wordvectors.Data) error {
 	var probes []*probe
-	for _, i := range installations {
-		if !slices.Contains(s.options.Installations, i.name) {
-			continue
-		}
+	for _, wanted := range unique(s.options.Installations) {
+		i := installations[slices.Index(installationNames(), wanted)]
 		c := &cluster{installation: i}
 		defer c.close()
 		if err := c.start(ctx, s.options); err != nil {
