@@ -66,7 +66,7 @@ func TestShepherdRollouts(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: a server can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 		}
-		s := l.beginScene(t)
+		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2, 1))
 		s.tolerated = math.MaxInt // two peers of three are away for a moment
 		d.restartDuringAStuckUpgrade(t)
 		s.requireNothingLost(t, 3)
@@ -74,7 +74,7 @@ func TestShepherdRollouts(t *testing.T) {
 
 	// Pod 0 can't come back, and pod 2 is deleted: Kubernetes lets it go, the stop gate does not.
 	t.Run("held_back_while_another_pod_is_away", func(t *testing.T) {
-		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2))
+		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2, 1))
 		away, next := d.Pods(t)[0], d.Pods(t)[2]
 		step(t, away.Name+" can't come back", func() { d.keepAway(t, away) })
 		step(t, next.Name+" is deleted, and it is held", func() {

@@ -55,7 +55,7 @@ func (d *deployment) testDamagedFiles(t *testing.T) {
 	require.NoError(t, workload.Create(t.Context(), db, workload.Collection{Name: "idle", Dim: wordvectors.Dim, Shards: 2, Replicas: 3}))
 	_, err = workload.Load(t.Context(), db, "idle", words.Base)
 	require.NoError(t, err)
-	x := d.beginLedgerOf(t, 3, 2)
+	x := d.beginSlowLedger(t, 3, 2)
 
 	pod, volume := d.Pods(t)[1], d.volumePath(t, 1)
 	onVolume := func(ctx context.Context, script string) error {
