@@ -74,13 +74,13 @@ func TestMakeInstall(t *testing.T) {
 	step(t, "the default profiles do not fit kind", func() { refused("make install", "YES=1 does not accept that") })
 	step(t, "the first day", func() { typeFirstDay(t, shell, page[:last]) })
 	step(t, "the points are back, and backups go on", func() {
-		assert.Contains(t, shell.Type(t, "vector query docs --id 7,1001"), `{"n":7}`)
+		assert.Contains(t, shell.Type(t, "vector query docs --id 7 --id 1001"), `{"n":7}`)
 		backups, err := minio.Catalog(t, objectstore.Bucket, namespace+"/q-qdrant").List(t.Context())
 		require.NoError(t, err)
-		require.Len(t, backups, 3)
-		assert.EqualValues(t, 1001, backups[2].Points)
+		require.GreaterOrEqual(t, len(backups), 3, "the nightly one may have run too")
+		assert.EqualValues(t, 1001, backups[len(backups)-1].Points)
 		assert.Contains(t, shell.Type(t, "kubectl get cronjob q-qdrant-backup -o 'jsonpath=suspend={.spec.suspend}'"), "suspend=false")
-		assert.Contains(t, shell.Type(t, "kubectl shepherd prune"), "kept 3 backups")
+		assert.Regexp(t, "kept [34] backups", shell.Type(t, "kubectl shepherd prune"))
 	})
 	step(t, "a second run keeps the values, the keys and the pods", func() {
 		before := podsAndKeys(t, c, namespace)

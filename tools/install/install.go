@@ -61,7 +61,8 @@ func (i installer) run(ctx context.Context) error {
 	}
 	fmt.Println("\nRunning helm test")
 	if err := i.helm(ctx, os.Stdout, "test", i.release, "--logs", "--hide-notes"); err != nil {
-		return err
+		return fmt.Errorf("testing release %s, whose pods are ready: %w; the test also fails while shards move to a new pod, "+
+			"so follow them with kubectl shepherd status, and run helm test again", i.release, err)
 	}
 	i.warnOfZones(ctx, p)
 	fmt.Printf("\nThe release %s is ready. After `make plugin`, this shows its status:\n", i.release)

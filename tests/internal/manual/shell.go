@@ -2,6 +2,7 @@ package manual
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -10,10 +11,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
 // Shell is a reader's terminal: variables, functions and background jobs last from one block to the next.
@@ -24,20 +27,23 @@ type Shell struct {
 	input  io.Writer
 	output *bufio.Scanner
 	script string
+	cancel context.CancelFunc
 }
 
 // NewShell starts Bash in a directory, with further variables. It ends with the test, or at the first command that fails.
 func NewShell(t *testing.T, directory string, env ...string) *Shell {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail")
+	ctx, cancel := context.WithCancel(t.Context())
+	t.Cleanup(cancel)
+	command := exec.CommandContext(ctx, "bash", "-euo", "pipefail")
 	command.Dir, command.Env = directory, append(os.Environ(), env...)
 	input, err := command.StdinPipe()
 	require.NoError(t, err)
 	reader, writer := io.Pipe()
 	command.Stdout, command.Stderr = writer, writer
-	go func() { writer.CloseWithError(childprocess.Run(t.Context(), command)) }()
+	go func() { writer.CloseWithError(childprocess.Run(ctx, command)) }()
 	t.Cleanup(func() { _, _ = io.Copy(io.Discard, reader) })
-	return &Shell{Watch: io.Discard, input: input, output: bufio.NewScanner(reader), script: filepath.Join(t.TempDir(), "block.sh")}
+	return &Shell{Watch: io.Discard, input: input, output: bufio.NewScanner(reader), script: filepath.Join(t.TempDir(), "block.sh"), cancel: cancel}
 }
 
 // Type runs commands, which must succeed, and returns their output.
@@ -45,6 +51,8 @@ func (s *Shell) Type(t *testing.T, commands string) string {
 	t.Helper()
 	const end = "-- the block has ended --"
 	t.Logf("$ %s", commands)
+	deadline := time.AfterFunc(2*timeouts.Patience, s.cancel) // a block may compile, and then wait for a rollout
+	defer deadline.Stop()
 	require.NoError(t, os.WriteFile(s.script, []byte(commands), 0o600))
 	_, err := fmt.Fprintf(s.input, "source '%s' </dev/null\necho; echo '%s'\n", s.script, end)
 	require.NoError(t, err)
