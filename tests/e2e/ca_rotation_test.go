@@ -129,7 +129,7 @@ func (d *deployment) changeAuthority(t *testing.T, proxy *proxied, begin func(*t
 	trust := d.followTrust(t)
 	old := trust.pool.Load()
 	d.requireOnlyTLS(t)
-	x := d.beginLedger(t, 2)
+	x := d.beginSlowLedger(t, 2, 1)
 	seen := d.notePods(t)
 	begin(trust)
 	killed := false

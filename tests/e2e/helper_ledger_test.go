@@ -47,9 +47,10 @@ func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disru
 	return d.beginLedgerIn(t, ledger.Config{Collection: name}, factor)
 }
 
-// beginSlowLedger is beginLedgerOf at a fifth of its rates, for a pod that stays away for minutes. The source of a WAL
-// delta blocks writes until the receiver has applied the last 10,000 operations, so the stall grows with the missed
-// writes. At the full rates, only a fast host keeps it within the ledger's retries.
+// beginSlowLedger is beginLedgerOf at a fifth of its rates, for a pod that stays away for minutes, or for releases that
+// restart side by side. The source of a WAL delta blocks writes until the receiver has applied the last 10,000
+// operations, so the stall grows with the missed writes. At the full rates, only a fast host keeps it within the
+// ledger's retries.
 func (d *deployment) beginSlowLedger(t *testing.T, factor, consistency int) *disruption {
 	t.Helper()
 	config := ledger.Config{Collection: d.createLedgerCollection(t, factor, consistency)}

@@ -58,7 +58,7 @@ func TestProxy(t *testing.T) {
 	requireImages(t, c, images.Nginx, images.Shepherd)
 	d := prepare(t, c)
 	d.shepherd = true
-	const values = "{proxy: {enabled: true, only: true}, audit: {trustForwardedHeaders: true}}"
+	const values = "{proxy: {enabled: true, only: true, resources: {limits: {memory: 256Mi}}}, audit: {trustForwardedHeaders: true}}"
 	p, grpc := d.exposeProxy(t)
 	d.installThree(t, values)
 	for _, port := range tlsPorts {

@@ -51,13 +51,13 @@ func TestTLS(t *testing.T) {
 
 	var plain, renewal ledger.Report
 	step(t, "a plain rolling restart", func() {
-		x := d.beginLedger(t, 2)
+		x := d.beginSlowLedger(t, 2, 1)
 		d.Upgrade(t, release.Chart, d.values(t, values, "auth: {revision: again}"))
 		plain = x.requireNothingLost(t, 3)
 	})
 	// shepherd replaces the pods one by one, because gRPC and peers read the certificate only when a server starts.
 	step(t, "a renewed certificate", func() {
-		x, seen := d.beginLedger(t, 2), d.notePods(t)
+		x, seen := d.beginSlowLedger(t, 2, 1), d.notePods(t)
 		renewed := d.issue(t, authority, 12*time.Hour).Pair(t)
 		require.NoError(t, k8s.Poll(t.Context(), 2*timeouts.Rollout, "all servers use the new certificate", func(ctx context.Context) error { return seen.settled(ctx, 1) }))
 		renewal = x.requireNothingLost(t, 3)
