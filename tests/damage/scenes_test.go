@@ -106,6 +106,7 @@ func TestOtherScenes(t *testing.T) {
 		"2 replicas, all damaged":        {peers: 3, replicas: 2, scene: allAreDamaged},
 		"3 replicas, all damaged":        {peers: 3, replicas: 3, scene: allAreDamaged},
 		"the twin is Dead":               {peers: 3, replicas: 2, scene: twinIsDead},
+		"a redirection comes too late":   {peers: 3, replicas: 3, scene: redirectionComesTooLate},
 		"the Dead twin is not loaded":    {peers: 3, replicas: 2, scene: deadTwinIsNotLoaded},
 		"the twin has lost its volume":   {peers: 3, replicas: 2, scene: twinHasLostItsVolume},
 		"the consensus had stopped":      {peers: 3, replicas: 2, scene: consensusHadStopped},
@@ -123,6 +124,21 @@ func TestOtherScenes(t *testing.T) {
 func allReturnTogether(r *release) {
 	r.pods[0].awaitFlush("docs")
 	r.damageInAPowerCut(silentFile)
+	r.startRest()
+	r.requireHealed()
+}
+
+// redirectionComesTooLate: the Dead replica has asked the Dummy first, so only the Dummy's peer accepts the transfer from
+// the twin.
+func redirectionComesTooLate(r *release) {
+	twin, third := r.pods[1], r.pods[2]
+	returnsFirst(r, requests["nothing"])
+	poll.EventuallyTrue(r.t, "a transfer from the Dummy", func() bool {
+		view, _ := third.CollectionCluster(r.t.Context(), "docs")
+		return len(view.Transfers) > 0
+	})
+	err := third.ReplicateShard(r.t.Context(), "docs", 0, twin.id, third.id, "wal_delta")
+	require.ErrorContains(r.t, err, "already involved")
 	r.startRest()
 	r.requireHealed()
 }

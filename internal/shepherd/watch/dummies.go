@@ -179,9 +179,29 @@ func (w *watcher) reconcileDummy(ctx context.Context, p topology.ClusterState, n
 			w.options.Log.Warn("recording that a damaged replica may miss writes", "shard", name, "error", err.Error())
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
+	defer cancel()
+	if decision.redirectTo != 0 {
+		w.redirectTransfers(ctx, p, d, decision.redirectTo)
+	}
 	if decision.deactivateBy != 0 {
-		ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
-		defer cancel()
 		w.deactivate(ctx, p, d.name, d.peer, decision.deactivateBy)
+	}
+}
+
+// redirectTransfers lets the twin send what the Dummy was asked for. If the receiver asks the Dummy again first, only
+// this peer accepts the new transfer. The next call then begins the same one on the others, so all peers see it end.
+func (w *watcher) redirectTransfers(ctx context.Context, p topology.ClusterState, d dummy, twin clusterapi.PeerID) {
+	w.abortTransfersFrom(ctx, p, d.name, d.peer)
+	member, _ := p.Member(twin)
+	client := w.options.Client(member.Pod)
+	shard, _ := p.Shard(d.name.Collection, d.name.Shard)
+	for _, t := range shard.Transfers {
+		if t.From != d.peer || !t.Sync { // an aborted move leaves no replica to recover
+			continue
+		}
+		if err := client.ReplicateShard(ctx, d.name.Collection, d.name.Shard, twin, t.To, "wal_delta"); err != nil {
+			w.options.Log.Warn("redirecting a transfer from a damaged replica to its twin", "shard", d.name.String(), "error", err.Error())
+		}
 	}
 }

@@ -146,10 +146,15 @@ func sends(shard topology.Shard, peer clusterapi.PeerID) bool {
 type runningDummy struct {
 	outdated     bool
 	deactivateBy clusterapi.PeerID
+	// redirectTo is the twin that takes over the transfers from the replica, or 0.
+	redirectTo clusterapi.PeerID
 }
 
-// decideRunningDummy deactivates a Dummy that keeps tend from recreating it: a transfer from it never ends, and its peer
+// decideRunningDummy removes what keeps tend from recreating a Dummy: a transfer from it never ends, and its peer
 // rejects the changes of the shard that follow from such a transfer.
+//
+// It does not deactivate a Dummy that is asked for the shard. The receiver asks again soon after an abort. If it came
+// first, only the Dummy's peer would accept the transfer that deactivates it, and would wait for its end for ever.
 func decideRunningDummy(p topology.ClusterState, d dummy, limits recoveryLimits) runningDummy {
 	shard, _ := p.Shard(d.name.Collection, d.name.Shard)
 	own, _ := shard.On(d.peer)
@@ -158,9 +163,13 @@ func decideRunningDummy(p topology.ClusterState, d dummy, limits recoveryLimits)
 		return runningDummy{}
 	}
 	receives := slices.ContainsFunc(shard.Transfers, func(t clusterapi.Transfer) bool { return t.To == d.peer })
-	blocks := sends(shard, d.peer) || !shard.Agreed
-	if blocks && !receives && limits.allow(p, twin) {
-		return runningDummy{outdated: true, deactivateBy: twin.Peer}
+	decision := runningDummy{outdated: true}
+	switch {
+	case receives || limits.paused:
+	case sends(shard, d.peer):
+		decision.redirectTo = twin.Peer
+	case !shard.Agreed && limits.allow(p, twin):
+		decision.deactivateBy = twin.Peer
 	}
-	return runningDummy{outdated: true}
+	return decision
 }

@@ -90,14 +90,16 @@ func TestDecideRunningDummy(t *testing.T) {
 	idle := func() *fixture { return newFixture(3).shard(0, active, active, dead).dummy(0, 0) }
 	missedAnAbort := func(v *topology.View) { v.State.Collections[0].Replicas[2].State = clusterapi.Recovery }
 	left, deactivated := runningDummy{outdated: true}, runningDummy{outdated: true, deactivateBy: id(1)}
+	redirected := runningDummy{outdated: true, redirectTo: deactivated.deactivateBy}
 	for name, test := range map[string]struct {
 		cluster *fixture
 		limits  recoveryLimits
 		want    runningDummy
 	}{
-		"it is asked for the shard": {cluster: asked(active).dummy(0, 0), want: deactivated},
+		"it is asked for the shard": {cluster: asked(active).dummy(0, 0), want: redirected},
 		"its peer disagrees":        {cluster: idle().change(0, missedAnAbort), want: deactivated},
-		"no room":                   {cluster: asked(active).dummy(0, 0), limits: noRoom, want: left},
+		"it is asked, without room": {cluster: asked(active).dummy(0, 0), limits: noRoom, want: redirected},
+		"no room":                   {cluster: idle().change(0, missedAnAbort), limits: noRoom, want: left},
 		"a pause":                   {cluster: asked(active).dummy(0, 0), limits: recoveryLimits{paused: true}, want: left},
 		"nobody has asked":          {cluster: idle(), want: left},
 		"an intact source":          {cluster: asked(active)},
