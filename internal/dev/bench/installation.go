@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -49,16 +50,17 @@ func installationNames() (names []string) {
 	return names
 }
 
-// grouped is a point in one of ten groups of the same size, and in one of a hundred subgroups.
+// grouped is a point in one of ten groups of the same size, and in one of a hundred subgroups. They are keywords, as
+// tenants and categories are. An integer index would add links for its ranges, which change the graph of every search.
 type grouped struct {
 	ID       uint64    `vector:",id"`
 	Vector   []float32 `vector:",vector,unnamed"`
-	Group    int       `vector:"group,index"`
-	Subgroup int       `vector:"subgroup,index"`
+	Group    string    `vector:"group,index"`
+	Subgroup string    `vector:"subgroup,index"`
 }
 
 func groupedAt(set wordvectors.Set, row int) grouped {
-	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: row % 10, Subgroup: row % 100}
+	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: strconv.Itoa(row % 10), Subgroup: strconv.Itoa(row % 100)}
 }
 
 // cluster is a running installation with one collection.

@@ -127,7 +127,7 @@ func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installe
 	s.say("%s: %d of %d vectors in a graph, after %.0f s of CPU time", common.Installation, common.Indexed, common.Points, common.BuildCPU)
 
 	var probes []*probe
-	filters := map[float64]vector.Filter{0.1: vector.Where("group").Is(0), 0.01: vector.Where("subgroup").Is(0)}
+	filters := map[float64]vector.Filter{0.1: vector.Where("group").Is("0"), 0.01: vector.Where("subgroup").Is("0")}
 	for _, keeps := range []float64{1, 0.1, 0.01} {
 		filter := filters[keeps]
 		tuner, err := tune.New(ctx, c.db, mainCollection, tune.Options{Queries: vectors.Queries.Vectors, Limit: recallAt, Filter: filter})
