@@ -1075,8 +1075,8 @@ standby:
 
 # -- The Service for clients, `<fullname>`, with ports 6333 (REST) and 6334 (gRPC). It never exposes port 6335.
 service:
-  # -- Type. For access from outside the cluster, see loadBalancer, ingress and gateway.
-  # @enum: ClusterIP, NodePort
+  # -- Type. The chart refuses `LoadBalancer`: for access from outside the cluster, see loadBalancer, ingress and gateway.
+  # @enum: ClusterIP, NodePort, LoadBalancer
   type: ClusterIP
   # -- Ports on the nodes, for type NodePort. null: Kubernetes chooses.
   nodePorts:

@@ -99,7 +99,7 @@ func TestOfficialChartsBugsAreNotHere(t *testing.T) {
 		"09 a typo is accepted":                           {values: `replicacount: 3`, want: []string{"replicacount"}},
 		"10 a key in values breaks the YAML it is put in": {values: `auth: {apiKey: "ab: #c"}`, want: []string{"'/auth'", "apiKey"}},
 		"11 restoring with several replicas is ignored":   {values: `{replicas: 3, snapshotRestoration: {enabled: true}}`, want: []string{"snapshotRestoration"}},
-		"04b a Service of type LoadBalancer":              {values: `service: {type: LoadBalancer}`, want: []string{"'/service/type'"}},
+		"04b a Service of type LoadBalancer":              {values: `service: {type: LoadBalancer}`, want: []string{"set loadBalancer.enabled"}},
 	})
 }
 

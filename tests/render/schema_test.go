@@ -135,7 +135,7 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"an interval without a unit":           {values: `metrics: {serviceMonitor: {interval: "30"}}`, want: at("metrics.serviceMonitor.interval")},
 		"a spread that there is not":           {values: `podAntiAffinity: strict`, want: at("podAntiAffinity")},
 		"off, which YAML reads as false":       {values: `podAntiAffinity: off`, want: at("podAntiAffinity")},
-		"a Service open to the world":          {values: `service: {type: LoadBalancer}`, want: at("service.type")},
+		"a Service without endpoints":          {values: `service: {type: ExternalName}`, want: at("service.type")},
 		"affinity for more than a day":         {values: `service: {sessionAffinity: {timeoutSeconds: 86401}}`, want: at("service.sessionAffinity.timeoutSeconds")},
 		"address families as one text":         {values: `service: {ipFamilies: IPv4}`, want: at("service.ipFamilies")},
 		"a graph of a negative m":              {values: `hnsw: {m: -1}`, want: at("hnsw.m")},

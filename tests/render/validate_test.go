@@ -183,6 +183,7 @@ var mistakes = map[string]refusal{
 	"an Ingress without a key": {values: `ingress: {enabled: true, hosts: [{host: q.example.org}]}`, want: []string{"ingress.enabled: would expose a server without an API key; set auth.existingSecret"}},
 	"routes without a key": {values: `gateway: {httpRoute: {enabled: true, parentRefs: [{name: g}], hostnames: [a.example.org]}, grpcRoute: {enabled: true, parentRefs: [{name: g}], hostnames: [b.example.org]}}`,
 		want: []string{"gateway.httpRoute.enabled: would expose ", "gateway.grpcRoute.enabled: would expose "}},
+	"a Service of type LoadBalancer":     {values: `service: {type: LoadBalancer}`, want: []string{"service.type: ", "; set loadBalancer.enabled"}},
 	"node ports without a key":           {values: `service: {type: NodePort}`, want: []string{"service.type: would expose "}},
 	"tokens without a key":               {values: `config: {service: {jwt_rbac: true}}`, want: []string{"config.service.jwt_rbac: ", "; set auth.existingSecret"}},
 	"node ports of a Service without":    {values: `service: {nodePorts: {http: 30633}}`, want: []string{"service.nodePorts: ", "; set service.type=NodePort"}},

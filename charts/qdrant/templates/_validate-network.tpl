@@ -17,6 +17,10 @@
 {{- $wrong = append $wrong "proxy.proxyProtocol: the proxy takes the client's address only from networks that it trusts; add that of the load balancer to proxy.trustedNetworks" -}}
 {{- end -}}
 {{- end -}}
+{{- /* The schema admits this type only because its own refusal could not name the remedy. */ -}}
+{{- if eq $v.service.type "LoadBalancer" -}}
+{{- $wrong = append $wrong "service.type: a load balancer gets a Service of its own; set loadBalancer.enabled and loadBalancer.sourceRanges instead" -}}
+{{- end -}}
 {{- $nodePorts := $v.service.nodePorts -}}
 {{- if and (or $nodePorts.http $nodePorts.grpc) (or (ne $v.service.type "NodePort") (eq (int $nodePorts.http) (int $nodePorts.grpc))) -}}
 {{- $wrong = append $wrong "service.nodePorts: needs two different ports and a Service with node ports; set service.type=NodePort" -}}
