@@ -19,6 +19,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	t := Transfer{
 		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
 		Since:    p.At, Method: m.Method, SourceStarted: source.Started, ReceiverStarted: receiver.Started, NoOverwrite: m.Overwrites,
+		Twin: s.twinOf(p, m),
 	}
 	if m.Kind == plan.MoveShard {
 		t.Why = m.Why
@@ -27,6 +28,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	if i := s.index(m.Shard, m.To); i >= 0 {
 		if m.Overwrites {
 			t.Why = s.Transfers[i].Why
+			t.FromTwin = s.Transfers[i].FromTwin
 		}
 		s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	}
@@ -110,7 +112,7 @@ func outdated(r topology.Replica) bool {
 
 func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepair bool) Transfer {
 	before := t.Stage
-	t = t.observeSource(p, shard).observeReceiver(p, shard)
+	t = t.observeTwin(p, shard).observeSource(p, shard).observeReceiver(p, shard)
 	receiver, _ := shard.On(t.To)
 	seen, transferred := transferTo(shard, t.To)
 	switch {
@@ -159,7 +161,7 @@ func (t Transfer) observeSource(p topology.ClusterState, shard topology.Shard) T
 	switch source, there := shard.On(t.From); {
 	case t.From == 0:
 	case !there || outdated(source):
-		t.From, t.Why = 0, ""
+		t = t.withoutSource(shard)
 	case !member.Started.IsZero() && !member.Started.Equal(t.SourceStarted):
 		t.NoRepair = true
 	}

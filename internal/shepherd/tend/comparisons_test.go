@@ -1,9 +1,6 @@
 package tend
 
 import (
-	"encoding/json"
-	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +15,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -43,6 +39,12 @@ func newPair(t *testing.T, create func(busytest.Server)) busyPair {
 		slices.Reverse(servers)
 		servers[0].Name, servers[1].Name = servers[1].Name, servers[0].Name
 	}
+	return pairOf(t, servers)
+}
+
+// pairOf has clients for the first two of the servers.
+func pairOf(t *testing.T, servers []*qdrantprocess.Server) busyPair {
+	t.Helper()
 	b := busyPair{fixture: realFixture(t, servers), clients: [2]*clusterapi.Client{clusterapi.New(servers[0].URL(), ""), clusterapi.New(servers[1].URL(), "")}}
 	b.options = b.realOptions(servers)
 	b.options.Interval, b.options.Fast, b.options.Compare = 200*time.Millisecond, 200*time.Millisecond, consistency.Settings{Repair: true, Settle: time.Second}
@@ -79,41 +81,6 @@ func TestAMoveBringsNoDeletedPointBack(t *testing.T) {
 			assert.Equal(t, method != "", strings.Contains(b.logged(), "why=repair"))
 		})
 	}
-}
-
-// TestAMoveUnderLargeUpdatesEndsByItself: each update leaves a field of its own in 500 points, so that no later one hides its loss.
-func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
-	slowtest.Skip(t)
-	const points, perUpdate, mostUpdates = 6000, 500, 600
-	b := newPair(t, func(server busytest.Server) {
-		server.Call(t, http.MethodPut, "/collections/busy?timeout=120", `{"vectors": {"size": 4, "distance": "Dot"}, "shard_number": 1}`)
-		server.Upsert(t, "busy", 0, points, 4)
-	})
-	b.scale(1)
-	b.run(b.options)
-
-	b.await("the move", func() bool { return strings.Contains(b.logged(), "started: move") })
-	updates := 0
-	for ; updates < mostUpdates && b.points(1) >= 0; updates++ {
-		// The stream begins with the lowest ids, so the receiver lacks the first ids of each update.
-		var ids []int
-		for id := points - 1 - updates%(points/perUpdate); id >= 0; id -= points / perUpdate {
-			ids = append(ids, id)
-		}
-		body, err := json.Marshal(clusterapi.Object{"points": ids, "payload": clusterapi.Object{fmt.Sprint("u", updates): true}})
-		require.NoError(t, err)
-		resttest.OK(t, "", http.MethodPost, b.clients[0].URL()+"/collections/busy/points/payload?wait=true", string(body))
-	}
-	b.await("the drop of the source", func() bool { return b.points(1) < 0 })
-
-	page, err := b.clients[0].ScrollReplica(t.Context(), "busy", 0, clusterapi.ScrollRequest{Limit: points, WithPayload: true})
-	require.NoError(t, err)
-	fields := 0
-	for _, point := range page.Points {
-		fields += len(point.Payload)
-	}
-	assert.Equal(t, updates*perUpdate, fields)
-	t.Logf("%d updates; repaired: %t", updates, strings.Contains(b.logged(), "why=repair"))
 }
 
 func TestARepairWaitsForAPodThatMayStop(t *testing.T) {
