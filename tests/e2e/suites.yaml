@@ -11,7 +11,7 @@
 suites:
   - name: core
     subject: high availability, the PodDisruptionBudget, the HorizontalPodAutoscaler and the vector workload
-    minutes: 9
+    minutes: 8
     tests: [TestCore]
     needs: [metrics-server]
     uses:
@@ -35,12 +35,12 @@ suites:
       - "q-shepherd: watch pods"
   - name: basics
     subject: settings, keys, policies, Helm 4, the quick start
-    minutes: 20
+    minutes: 13
     tests: [TestInstall, TestHelm4, TestQuickStart]
     uses: []
   - name: install
     subject: the commands of the first day, from `make install` to a restore
-    minutes: 10
+    minutes: 12
     tests: [TestMakeInstall]
     needs: [minio, nginx]
     uses: []
@@ -53,7 +53,7 @@ suites:
     uses: []
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
-    minutes: 44
+    minutes: 46
     breaksNodes: true
     defaultPeriods: true
     tests: [TestShepherdRollouts, TestTemporaryReplicas]
@@ -74,12 +74,12 @@ suites:
     uses: []
   - name: partitions
     subject: a pod that is cut off from its peers, with the fence and without
-    minutes: 10
+    minutes: 8
     tests: [TestPartitions]
     uses: []
   - name: losses
     subject: volumes that are lost or put back, and what the ledger sees of it
-    minutes: 16
+    minutes: 11
     tests: [TestShepherdLosses, TestLostVolume, TestLedgerSeesLoss]
     uses:
       - "q-shepherd: delete pods"
@@ -122,7 +122,7 @@ suites:
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
-    minutes: 19
+    minutes: 11
     defaultPeriods: true
     tests: [TestProxy, TestTLS, TestManualRestart]
     needs: [nginx]
@@ -131,13 +131,13 @@ suites:
       - "q-shepherd: update secrets"
   - name: authorities
     subject: a new CA, of shepherd and of cert-manager
-    minutes: 23
+    minutes: 9
     tests: [TestOwnAuthority, TestCertManager]
     needs: [nginx]
     uses: []
   - name: backups
     subject: backups under writes and disruptions, their verification, and restores after everything is lost
-    minutes: 11
+    minutes: 10
     tests: [TestBackups]
     needs: [minio]
     uses:
