@@ -110,6 +110,11 @@ func outdated(r topology.Replica) bool {
 	}
 }
 
+// restarted reports whether a peer is known to run in another process than the one that started then.
+func restarted(member topology.Member, started time.Time) bool {
+	return !member.Started.IsZero() && !member.Started.Equal(started)
+}
+
 func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepair bool) Transfer {
 	before := t.Stage
 	t = t.observeTwin(p, shard).observeSource(p, shard).observeReceiver(p, shard)
@@ -162,7 +167,7 @@ func (t Transfer) observeSource(p topology.ClusterState, shard topology.Shard) T
 	case t.From == 0:
 	case !there || outdated(source):
 		t = t.withoutSource(shard)
-	case !member.Started.IsZero() && !member.Started.Equal(t.SourceStarted):
+	case restarted(member, t.SourceStarted):
 		t.NoRepair = true
 	}
 	return t
@@ -175,7 +180,7 @@ func (t Transfer) observeReceiver(p topology.ClusterState, shard topology.Shard)
 	case member.Started.IsZero():
 	case transferred || t.ReceiverStarted.IsZero():
 		t.ReceiverStarted = member.Started
-	case !member.Started.Equal(t.ReceiverStarted):
+	case restarted(member, t.ReceiverStarted):
 		t.NoOverwrite = true
 	}
 	return t

@@ -50,8 +50,7 @@ func (s State) withoutDoubtfulTwins(restoring bool) State {
 func (t Transfer) observeTwin(p topology.ClusterState, shard topology.Shard) Transfer {
 	member, _ := p.Member(t.Twin.Peer)
 	replica, there := shard.On(t.Twin.Peer)
-	restarted := !member.Started.IsZero() && !member.Started.Equal(t.Twin.Started)
-	if !there || outdated(replica) || restarted {
+	if !there || outdated(replica) || restarted(member, t.Twin.Started) {
 		t.Twin = Twin{}
 	}
 	return t

@@ -18,46 +18,48 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
-// busyPair is a release of two real servers, of which the second has the only replica of a shard that is optimizing.
-type busyPair struct {
+// busyRelease is a release of real servers with one shard, of which the first server has no replica.
+type busyRelease struct {
 	*fixture
 	options Options
-	clients [2]*clusterapi.Client
+	servers []*qdrantprocess.Server
+	clients []*clusterapi.Client
 }
 
-func newBusyPair(t *testing.T) busyPair {
+// newBusyPair has two servers, and a replica that is optimizing.
+func newBusyPair(t *testing.T) busyRelease {
 	t.Helper()
-	return newPair(t, func(server busytest.Server) { server.Create(t, "busy") })
+	return newBusyRelease(t, 2, func(server busytest.Server) { server.Create(t, "busy") })
 }
 
-// newPair is newBusyPair with a collection that the caller creates.
-func newPair(t *testing.T, create func(busytest.Server)) busyPair {
+func newBusyRelease(t *testing.T, peers int, create func(busytest.Server)) busyRelease {
 	t.Helper()
-	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{}).Servers
+	servers := qdrantprocess.Start(t, peers, qdrantprocess.Options{}).Servers
 	create(busytest.Server{URL: servers[0].URL()})
-	if _, err := clusterapi.New(servers[0].URL(), "").ReplicaStatus(t.Context(), "busy", 0); err == nil {
-		slices.Reverse(servers)
-		servers[0].Name, servers[1].Name = servers[1].Name, servers[0].Name
-	}
-	return pairOf(t, servers)
-}
+	empty := slices.IndexFunc(servers, func(server *qdrantprocess.Server) bool {
+		_, err := clusterapi.New(server.URL(), "").ReplicaStatus(t.Context(), "busy", 0)
+		return err != nil
+	})
+	require.GreaterOrEqual(t, empty, 0)
+	servers[0], servers[empty] = servers[empty], servers[0]
+	servers[0].Name, servers[empty].Name = servers[empty].Name, servers[0].Name
 
-// pairOf has clients for the first two of the servers.
-func pairOf(t *testing.T, servers []*qdrantprocess.Server) busyPair {
-	t.Helper()
-	b := busyPair{fixture: realFixture(t, servers), clients: [2]*clusterapi.Client{clusterapi.New(servers[0].URL(), ""), clusterapi.New(servers[1].URL(), "")}}
+	b := busyRelease{fixture: realFixture(t, servers), servers: servers}
+	for _, server := range servers {
+		b.clients = append(b.clients, clusterapi.New(server.URL(), ""))
+	}
 	b.options = b.realOptions(servers)
 	b.options.Interval, b.options.Fast, b.options.Compare = 200*time.Millisecond, 200*time.Millisecond, consistency.Settings{Repair: true, Settle: time.Second}
 	return b
 }
 
-func (b busyPair) await(what string, condition func() bool) {
+func (b busyRelease) await(what string, condition func() bool) {
 	b.t.Helper()
 	require.Eventually(b.t, condition, patience, 100*time.Millisecond, what)
 }
 
 // points returns -1 for a server without a replica.
-func (b busyPair) points(ordinal int) int {
+func (b busyRelease) points(ordinal int) int {
 	points, err := b.clients[ordinal].CountReplica(b.t.Context(), "busy", 0, true)
 	if err != nil {
 		return -1

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
@@ -30,7 +28,7 @@ func createForUpdates(t *testing.T, server busytest.Server, replicas int) {
 }
 
 // update leaves a field of its own in each of its points, so that no later one hides its loss.
-func (b busyPair) update(number int) {
+func (b busyRelease) update(number int) {
 	b.t.Helper()
 	// The stream begins with the lowest ids, so the receiver lacks the first ids of each update.
 	const stride = updatedPoints / pointsPerUpdate
@@ -44,7 +42,7 @@ func (b busyPair) update(number int) {
 }
 
 // fields counts those that the updates have left in the replica of the first server.
-func (b busyPair) fields() (fields int) {
+func (b busyRelease) fields() (fields int) {
 	b.t.Helper()
 	page, err := b.clients[0].ScrollReplica(b.t.Context(), "busy", 0, clusterapi.ScrollRequest{Limit: updatedPoints, WithPayload: true})
 	require.NoError(b.t, err)
@@ -56,7 +54,7 @@ func (b busyPair) fields() (fields int) {
 
 func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
 	slowtest.Skip(t)
-	b := newPair(t, func(server busytest.Server) { createForUpdates(t, server, 1) })
+	b := newBusyRelease(t, 2, func(server busytest.Server) { createForUpdates(t, server, 1) })
 	b.scale(1)
 	b.run(b.options)
 
@@ -71,24 +69,9 @@ func TestAMoveUnderLargeUpdatesEndsByItself(t *testing.T) {
 	t.Logf("%d updates; repaired: %t", updates, strings.Contains(b.logged(), "why=repair"))
 }
 
-// newTrio is a release of three real servers, of which the first has no replica. It also returns the last one.
-func newTrio(t *testing.T) (busyPair, *qdrantprocess.Server) {
-	t.Helper()
-	servers := qdrantprocess.Start(t, 3, qdrantprocess.Options{}).Servers
-	createForUpdates(t, busytest.Server{URL: servers[0].URL()}, 2)
-	empty := slices.IndexFunc(servers, func(server *qdrantprocess.Server) bool {
-		_, err := clusterapi.New(server.URL(), "").ReplicaStatus(t.Context(), "busy", 0)
-		return err != nil
-	})
-	require.GreaterOrEqual(t, empty, 0)
-	servers[0], servers[empty] = servers[empty], servers[0]
-	servers[0].Name, servers[empty].Name = servers[empty].Name, servers[0].Name
-	return pairOf(t, servers), servers[2]
-}
-
 func TestAMoveWhoseSourceCrashesBeforeTheComparisonEndsByItself(t *testing.T) {
 	slowtest.Skip(t)
-	b, source := newTrio(t)
+	b := newBusyRelease(t, 3, func(server busytest.Server) { createForUpdates(t, server, 2) })
 	b.scale(2)
 	undecided := b.options
 	undecided.Compare.Settle = time.Hour
@@ -104,7 +87,7 @@ func TestAMoveWhoseSourceCrashesBeforeTheComparisonEndsByItself(t *testing.T) {
 	stop()
 	t.Logf("the stream has missed %d fields", updates*pointsPerUpdate-b.fields())
 
-	source.Kill()
+	b.servers[2].Kill()
 	b.update(updates) // marks the source Dead
 	updates++
 	// tend would remove the peer itself, but an address on loopback does not tell it the pod of a server that is down.
