@@ -255,6 +255,7 @@ test-short: $(gotestsum) ## Run the tests of both `make test` and `make test-res
 
 # The tests on real servers that every change must pass, as PACKAGE:TEST.
 ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
+  ./tests/backup:TestARefusedWriteIsNotReplayed \
   ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
   ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
   ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \

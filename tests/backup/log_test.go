@@ -193,7 +193,6 @@ func TestALogThatDoesNotContinue(t *testing.T) {
 }
 
 func TestARefusedWriteIsNotReplayed(t *testing.T) {
-	slowtest.Skip(t)
 	t.Parallel()
 	f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
 	s.CreateTuned(t, 1)
@@ -208,11 +207,7 @@ func TestARefusedWriteIsNotReplayed(t *testing.T) {
 		s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": [{"id": 1, "vector": {"dense": [1, 1, 1]}, "payload": {"n": 1}}]}`)
 		require.NotContains(t, f.works(t, "backup", s.flag), "has no log")
 		s.Call(t, write[0], "/collections/tuned/points"+write[1], write[2])
-		if write[1] == "/vectors/delete" { // it may have deleted other vectors first
-			assert.Contains(t, f.works(t, "backup", s.flag), "the unknown vector")
-		} else {
-			f.continues(t, s)
-		}
+		assert.Contains(t, f.works(t, "backup", s.flag), "the unknown vector", write)
 		f.requireRestores(t, s, "tuned")
 	}
 }

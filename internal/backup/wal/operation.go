@@ -82,8 +82,9 @@ func (p *points) misfit(schema Schema) (why string) {
 	return why
 }
 
-// refusedWhole reports whether the server has refused the only point before it changed anything. It checks names and sizes
-// first, but finds a vector of another kind only while it stores the point.
+// refusedWhole reports whether the server has refused the only point before it changed anything, and a replay does too. The
+// server checks sizes first, but finds a vector of another kind only while it stores the point. A replay removes the vectors
+// with unknown names, and applies the rest.
 func (p *points) refusedWhole(schema Schema) bool {
 	if len(p.Batch.IDs)+len(p.List) != 1 {
 		return false
@@ -98,7 +99,7 @@ func (p *points) refusedWhole(schema Schema) bool {
 		vectors = point.Vectors
 	}
 	for name, got := range vectors {
-		if want, known := schema[name]; !known || got.Size != want.Size {
+		if want, known := schema[name]; known && got.Size != want.Size {
 			return true
 		}
 	}
