@@ -91,7 +91,8 @@ func fromAnotherAddress(m move, name string) {
 	m.atSource("POST", name+"/points/delete?wait=true", firstPoint)
 	other := "--target=passthrough:///" + m.source.GRPC()
 	assert.Contains(m, m.fails(name, other, "--delete", "--yes"), "copied from --target "+m.source.GRPC())
-	assert.Contains(m, m.succeeds(m.migration(name, other, "--into-existing", "--delete", "--yes")), equal)
+	said := m.succeeds(m.migration(name, other, "--into-existing", "--delete", "--yes"))
+	assert.Regexp(m, "(?s)the plan:.*volumes looks the same.*"+equal, said)
 }
 
 func withOddNumbers(m move, name string) {

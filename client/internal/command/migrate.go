@@ -109,7 +109,7 @@ type migration struct {
 	defaults *qdrant.CreateCollection
 }
 
-// prepare makes the plan, and changes nothing.
+// prepare makes the plan, and changes no collection of either side.
 func (m *migration) prepare(ctx context.Context, names []string) error {
 	available, err := m.source.Collections(ctx)
 	if err != nil {
@@ -129,6 +129,9 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 		}
 		p.plan.named = len(names) > 0
 		m.pairs = append(m.pairs, p)
+	}
+	if err := m.checkDistinct(ctx); err != nil {
+		return err
 	}
 	if len(names) == 0 {
 		if err := m.findLeftovers(ctx, available); err != nil {

@@ -12,12 +12,8 @@ import (
 
 // considerAdoption lets an empty collection, such as a declared one, become a copy.
 func (p *pair) considerAdoption(ctx context.Context) error {
-	if !p.m.mayAdopt(p.plan.State) {
+	if !p.m.mayAdopt(p.plan.State) || p.peers == samePeers { // it may be the source, which is only read
 		return nil
-	}
-	peers, err := peersOf(ctx, p.to.db, p.to.name)
-	if err != nil || shareAPeer(peers, p.record.Peers) { // it may be the source, which is only read
-		return err
 	}
 	empty, err := p.to.isEmpty(ctx)
 	if empty {

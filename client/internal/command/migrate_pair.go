@@ -30,6 +30,7 @@ type pair struct {
 	scanned idSum
 	// ofAnotherSource is set if the collection at the destination has the record of another migration.
 	ofAnotherSource bool
+	peers           peerMatch
 }
 
 // openPair reads both sides, and changes nothing.
@@ -58,7 +59,10 @@ func (m *migration) openPair(ctx context.Context, name string) (*pair, error) {
 		if err := p.readCopy(ctx); err != nil {
 			return nil, err
 		}
-		return p, errors.Join(p.checkDistinct(ctx), p.considerAdoption(ctx))
+		if err := p.comparePeers(ctx); err != nil {
+			return nil, err
+		}
+		return p, p.considerAdoption(ctx)
 	}
 	from.noteUnknown(m.s, "collection "+name)
 	p.planSchema()
@@ -76,18 +80,6 @@ func (m *migration) checkNames(collection string) error {
 		}
 	}
 	return nil
-}
-
-// checkDistinct keeps two addresses of one cluster from ending with the verdict that both sides are equal.
-func (p *pair) checkDistinct(ctx context.Context) error {
-	if p.plan.State != foreignCollection || p.m.intoExisting {
-		return nil
-	}
-	peers, err := peersOf(ctx, p.to.db, p.to.name)
-	if shareAPeer(peers, p.record.Peers) {
-		return errors.New("--target and --to lead to the same peers: check both; a copy of the volumes needs --into-existing")
-	}
-	return err
 }
 
 // peersOf returns the ids of the peers behind a collection, or none if the key may not see them.
@@ -125,6 +117,7 @@ func (p *pair) readCopy(ctx context.Context) (err error) {
 	}
 	p.plan.State = p.m.stateOf(stored, p.record)
 	p.ofAnotherSource = p.plan.State == foreignCollection && stored != nil
+	p.plan.KnownByPeerID = p.plan.State != foreignCollection && stored.Address != p.record.Address
 	if p.ofAnotherSource && stored.Address != p.record.Address {
 		p.plan.RecordedAddress = stored.Address
 	}

@@ -34,6 +34,8 @@ type collectionPlan struct {
 	Deleted int64  `json:"deleted"`
 	// RecordedAddress is the other --target from which a foreign collection was copied.
 	RecordedAddress string `json:"recorded_address,omitempty"`
+	// KnownByPeerID is set if the copy was made from another --target, and only a peer id says that this is the same source.
+	KnownByPeerID bool `json:"known_by_peer_id,omitempty"`
 	// Rounded names the fields whose large integers may differ without the comparison seeing it.
 	Rounded []string `json:"rounded_fields,omitempty"`
 	// Settings are the lines of changedSettings.
@@ -122,6 +124,10 @@ func (p collectionPlan) remarks() (remarks []string) {
 	}
 	if p.RecordedAddress != "" {
 		remarks = append(remarks, "it was copied from --target "+p.RecordedAddress+"; use that address, or --into-existing for another one of the same peers")
+	}
+	if p.KnownByPeerID {
+		remarks = append(remarks, "WARNING: it was copied from another --target, and only a peer id says that this is the same source; "+
+			"a copy of that source's volumes looks the same, and --delete would then remove the points that only the other one has")
 	}
 	if p.Doubt != "" {
 		remarks = append(remarks, p.Doubt)

@@ -1,8 +1,10 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -102,4 +105,24 @@ func TestAMigrationKeepsEveryKindOfPoint(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(from.run(strings.Fields(migrate)...).err, "turbo4"), "the refusal needs no note")
 	assert.Contains(t, from.line("copy lossy rewritten"), "turbo4, which changes")
 	assert.Contains(t, from.line("export lossy lossy.jsonl"), "turbo4, which changes")
+}
+
+func TestAMigrationTellsOneClusterFromACopyOfItsVolumes(t *testing.T) {
+	from := startServer(t)
+	from.rest("PUT", "/collections/c", `{"vectors": {"size": 1, "distance": "Dot"}}`)
+	from.rest("PUT", "/collections/c/points?wait=true", `{"points": [{"id": 1, "vector": [1]}]}`)
+	for _, flags := range []string{"--plan", "--yes", "--delete --yes"} {
+		from.refuses("migrate --into-existing --to passthrough:///"+from.target+" "+flags, "lead to one cluster")
+	}
+	assert.Len(t, from.rest("GET", "/collections", "")["collections"], 1)
+
+	copied := qdrantprocess.Start(t, 1, qdrantprocess.Options{})
+	to := copied.Servers[0]
+	to.Kill()
+	require.NoError(t, os.RemoveAll(to.Storage()))
+	require.NoError(t, os.CopyFS(to.Storage(), os.DirFS(from.storage)))
+	require.NoError(t, errors.Join(to.Start(t.Context()), copied.AwaitReady(t.Context())))
+	from.rest("PUT", "/collections/c/points?wait=true", `{"points": [{"id": 2, "vector": [2]}]}`)
+	from.refuses("migrate --yes --to "+to.GRPC(), "the same peers")
+	assert.Contains(t, from.line("migrate --into-existing --yes --to "+to.GRPC()), "both sides are equal")
 }

@@ -18,8 +18,8 @@ import (
 // realServer is a desk in an empty directory, at a real server that indexes all segments.
 type realServer struct {
 	desk
-	db  *vector.DB
-	url string
+	db           *vector.DB
+	url, storage string
 }
 
 func startServer(t *testing.T, env ...string) realServer {
@@ -30,7 +30,7 @@ func startServer(t *testing.T, env ...string) realServer {
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, db.Close()) })
 	t.Chdir(t.TempDir())
-	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL()}
+	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL(), server.Storage()}
 }
 
 // rest returns the result of a request that must succeed, with numbers as they are written.
