@@ -36,7 +36,7 @@ import (
 // machine shortly afterwards.
 func (c *Collection[T]) Load(ctx context.Context, documents iter.Seq2[T, error], o LoadOptions) (LoadStats, error) {
 	o, err := o.withDefaults(c.db.peers())
-	if err = errors.Join(err, c.misuse, c.canMerge(o)); err != nil {
+	if err = errors.Join(err, c.misuse, c.supportsMode(o)); err != nil {
 		return LoadStats{}, fmt.Errorf("loading into collection %s: %w", c.name, err)
 	}
 	position := position{path: o.PositionFile}

@@ -58,6 +58,8 @@ type LoadOptions struct {
 	// Merge keeps the vectors and payload fields of a stored point that its document does not have; a null deletes a field. It is
 	// slower, needs Qdrant 1.17, and supports neither versions nor tenants.
 	Merge bool
+	// OnlyNew skips the documents whose ids exist, as Insert does. They count as acknowledged. It needs Qdrant 1.17.
+	OnlyNew bool
 	// Omit, unless nil, is asked about each error of the sequence and each *DocumentError, before the next document is
 	// read. If it returns true, the load goes on without that document, whose position counts as acknowledged.
 	Omit func(position int, err error) bool
@@ -161,6 +163,8 @@ func (o LoadOptions) withDefaults(peers int) (LoadOptions, error) {
 		return o, invalidf("Streams, MaxStreams and Skip must not be negative")
 	case o.Skip > 0 && o.PositionFile != "":
 		return o, invalidf("Skip and PositionFile must not be used together")
+	case o.Merge && o.OnlyNew:
+		return o, invalidf("Merge and OnlyNew must not be used together")
 	case o.Patience < 0 || o.ProgressInterval < 0:
 		return o, invalidf("Patience and ProgressInterval must not be negative")
 	case o.DeferIndexing < DeferNever || o.DeferIndexing > DeferAlways:

@@ -55,8 +55,10 @@ func (r *route[T]) unique(id ID) ID {
 	return NameID(fmt.Sprintf("%s %#v", id, r.key))
 }
 
-func (c *Collection[T]) canMerge(o LoadOptions) error {
+// supportsMode returns why the collection cannot be loaded with Merge or OnlyNew.
+func (c *Collection[T]) supportsMode(o LoadOptions) error {
 	switch {
+	case o.OnlyNew:
 	case !o.Merge:
 		return nil
 	case c.tenant != nil || c.schema.Version != "":
@@ -73,6 +75,9 @@ func (l *load[T]) send(ctx context.Context, batch routedBatch[T]) error {
 	}
 	if err := l.pace.await(ctx, batch.Len()); err != nil {
 		return err
+	}
+	if l.options.OnlyNew {
+		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_InsertOnly, l.waits)
 	}
 	if !l.options.Merge {
 		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_Upsert, l.waits)

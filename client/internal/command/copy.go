@@ -19,6 +19,7 @@ type copying struct {
 	alias, filter              string
 	pageSize, shards, replicas int
 	vectorName, output         string
+	onlyMissing, exact         bool
 	// promotion has the flags for an alias that is in use.
 	promotion promoteOptions
 	to        destination
@@ -31,7 +32,8 @@ func copyCommand(p Process) *cobra.Command {
 	cmd.Long = "Copy the documents of collection FROM to collection TO. TO is created with the settings, payload indexes and shard keys of FROM\n" +
 		"if it does not exist. With --embed, one vector is computed again from a payload field, for example with another model.\n\n" +
 		"With --alias, programs that use the alias change to the copy at the end. Documents that are written meanwhile may or may not be\n" +
-		"copied. Running the command again copies everything again. To move to another cluster, use vector migrate."
+		"copied. Running the command again copies everything again. To move to another cluster, use vector migrate.\n\n" +
+		"With --only-missing, no point of TO changes, even while applications write to it."
 	return cmd
 }
 
@@ -47,6 +49,8 @@ func (c *copying) define(f *commandline.Set) {
 	f.Uint64Var(&c.promotion.minPoints, "min-points", 1, "with an --alias in use: least number of points; without this flag, half of those in use")
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
+	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
+	f.BoolVar(&c.exact, "exact", false, "stop before a point that the copy would round, and refuse a FROM whose restore has not finished")
 	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages")
 }
 
@@ -65,6 +69,11 @@ func (c *copying) check(s *settings, from, to string) error {
 		return commandline.Usage("--vector-name is for --embed only")
 	case from == to && c.target == "":
 		return commandline.Usage("FROM and TO are the same collection")
+	case c.onlyMissing && (c.to.update || c.to.overwrite):
+		return commandline.Usage("--only-missing changes no stored point: remove --update and --overwrite")
+	}
+	if !s.flags.Changed("exact") {
+		c.exact = c.onlyMissing
 	}
 	if err := c.otherCluster.check(s.flags); err != nil {
 		return err
@@ -92,6 +101,11 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	source, err := openOrigin(ctx, s, db, from, c.filter)
 	if err != nil {
 		return err
+	}
+	if c.exact {
+		if err := checkExactSource(source); err != nil {
+			return err
+		}
 	}
 	source.noteLostPrecision(from)
 	source.pageSize = c.pageSize
@@ -134,7 +148,7 @@ func (c *copying) prepareEmbedding(ctx context.Context, s *settings, source *ori
 		return err
 	}
 	// A wrong field must fail before the collection is created.
-	if err := firstError(c.documents(ctx, source)); err != nil {
+	if err := firstError(c.prepared(source.points(ctx))); err != nil {
 		return err
 	}
 	if err := c.connectEmbedding(ctx, s, source); err != nil {
@@ -176,21 +190,22 @@ func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 	if err := c.to.checkModels(source.definition); err != nil {
 		return err
 	}
-	return c.to.protect(ctx, c.documents(ctx, source), guard{erases: c.to.info.Points > 0, embedded: c.vectorName, bm25: c.embedding.model.BM25Vector})
+	erases := c.to.info.Points > 0 && !c.onlyMissing
+	return c.to.protect(ctx, c.prepared(source.points(ctx)), guard{erases: erases, embedded: c.vectorName, bm25: c.embedding.model.BM25Vector})
 }
 
-func (c *copying) documents(ctx context.Context, source *origin) documents {
+// prepared yields the points as they are to be written, and ends at the first that cannot be.
+func (c *copying) prepared(points documents) documents {
 	return func(yield func(document, error) bool) {
-		for page, err := range source.pages(ctx, &cursor{}) {
-			if err != nil {
-				yield(document{}, err)
-				return
+		for one, err := range points {
+			if err == nil && c.exact {
+				err = checkExactPoint(one)
 			}
-			for _, stored := range page {
-				one, err := c.withText(stored)
-				if !yield(one, err) || err != nil {
-					return
-				}
+			if err == nil {
+				one, err = c.withText(one)
+			}
+			if !yield(one, err) || err != nil {
+				return
 			}
 		}
 	}
@@ -213,15 +228,11 @@ func (c *copying) withText(one document) (document, error) {
 }
 
 func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
-	show, err := source.reporter(ctx, source.c.Name(), 0)
-	if err != nil {
-		return err
-	}
-	all := c.embedding.embed(ctx, c.documents(ctx, source), embedJob{vectorName: c.vectorName, show: show})
-	all = c.to.onlyCurrentVectors(ctx, all, 0)
-	stats, err := c.to.load(ctx, all, vector.LoadOptions{DeferIndexing: vector.DeferAuto, Progress: show.update})
-	show.close(err == nil)
+	stats, err := c.write(ctx, source)
 	if failed, is := errors.AsType[*vector.LoadError](err); is {
+		if c.onlyMissing {
+			return fmt.Errorf("copying to collection %s: %w; %s points were added, and the same command continues", c.to.name, failed.Err, count(int64(stats.Documents)))
+		}
 		return fmt.Errorf("copying to collection %s: %w; the same command starts over", c.to.name, failed.Err)
 	}
 	if err != nil {
@@ -237,8 +248,43 @@ func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
 		return err
 	}
 	if c.output == "json" {
-		return writeJSON(s.process.Out, map[string]any{"collection": c.to.name, "copied": stats.Documents, "points": stats.Points})
+		return writeJSON(s.process.Out, copied{Collection: c.to.name, Copied: stats.Documents, Points: stats.Points, Counts: moved.Counts})
 	}
-	_, err = fmt.Fprintf(s.process.Out, "copied %s documents, collection %s has %s\n%s", count(int64(stats.Documents)), c.to.name, pointsText(stats), moved)
+	summary := fmt.Sprintf("copied %s documents", count(int64(stats.Documents)))
+	if c.onlyMissing {
+		summary = fmt.Sprintf("added %s missing points", count(int64(stats.Documents)))
+	}
+	_, err = fmt.Fprintf(s.process.Out, "%s, collection %s has %s\n%s", summary, c.to.name, pointsText(stats), moved)
 	return err
+}
+
+// copied is the result in JSON.
+type copied struct {
+	Collection string `json:"collection"`
+	Copied     int    `json:"copied"`
+	Points     uint64 `json:"points"`
+	// Counts is set if --alias has replaced a collection.
+	Counts *replacement `json:"counts,omitempty"`
+}
+
+func (c *copying) write(ctx context.Context, source *origin) (vector.LoadStats, error) {
+	show, err := source.reporter(ctx, source.c.Name(), 0)
+	if err != nil {
+		return vector.LoadStats{}, err
+	}
+	points := source.points(ctx)
+	options := vector.LoadOptions{DeferIndexing: vector.DeferAuto, Progress: show.update}
+	if c.onlyMissing {
+		progress := vector.LoadStats{Phase: vector.LoadUploading}
+		points = c.missingPoints(ctx, source, func(examined int) {
+			progress.Acknowledged += examined
+			show.update(progress)
+		})
+		// The optimizers stay as they are, because a change of them can bring deleted points back.
+		options = vector.LoadOptions{DeferIndexing: vector.DeferNever, OnlyNew: true}
+	}
+	all := c.embedding.embed(ctx, c.prepared(points), embedJob{vectorName: c.vectorName, show: show})
+	stats, err := c.to.load(ctx, c.to.onlyCurrentVectors(ctx, all, 0), options)
+	show.close(err == nil)
+	return stats, err
 }

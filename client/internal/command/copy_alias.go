@@ -22,7 +22,13 @@ func (c *copying) moveAlias(ctx context.Context, s *settings) (switched, error) 
 			return switched{}, fmt.Errorf("alias %s still points to %s: %w; the copy stays, and vector promote %s --alias %[1]s switches to it later", c.alias, inUse, err, collection)
 		}
 	}
-	return switched{Alias: c.alias, Collection: collection, Before: inUse}, switchAlias(ctx, c.to.db, c.alias, inUse, collection)
+	result := switched{Alias: c.alias, Collection: collection, Before: inUse}
+	result.Counts = countReplacement(ctx, s, c.to.db, inUse, collection)
+	if err := switchAlias(ctx, c.to.db, c.alias, inUse, collection); err != nil {
+		return switched{}, err
+	}
+	result.warnOfCounts(s)
+	return result, nil
 }
 
 // checkReplacement runs those checks of promote that need no index.

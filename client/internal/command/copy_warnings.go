@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -14,7 +13,7 @@ import (
 
 func (c *copying) warnOfSurplus(s *settings, stats vector.LoadStats) {
 	surplus := int64(stats.Points) - int64(stats.Documents)
-	if surplus > 0 && !stats.Estimated {
+	if surplus > 0 && !stats.Estimated && !c.onlyMissing {
 		s.note("WARNING: collection %s has %s points that this run has not copied; copy deletes nothing, but vector migrate can", c.to.name, count(surplus))
 	}
 }
@@ -50,14 +49,10 @@ func (c *copying) warnOfReplicas(ctx context.Context, s *settings) {
 // defaultReplicas returns the default replication factor of a cluster, or 0 if it cannot be found. No call reports it,
 // so it is read from a new collection, which has no shards.
 func defaultReplicas(ctx context.Context, s *settings, db *vector.DB) uint32 {
-	name := scratchPrefix + uuid.NewString()
-	request := &qdrant.CreateCollection{CollectionName: name, ShardingMethod: qdrant.ShardingMethod_Custom.Enum()}
-	if db.Raw().CreateCollection(ctx, request) != nil {
-		return 0
-	}
-	info, _ := db.Raw().GetCollectionInfo(ctx, name) // nil gives 0
-	if err := db.DropCollection(context.WithoutCancel(ctx), name); err != nil {
-		s.note("vector: %v; it is empty, so delete it yourself", err)
-	}
+	var info *qdrant.CollectionInfo // nil gives 0
+	_ = withScratchCollection(ctx, s, db, func(name string) (err error) {
+		info, err = db.Raw().GetCollectionInfo(ctx, name)
+		return err
+	})
 	return info.GetConfig().GetParams().GetReplicationFactor()
 }

@@ -118,6 +118,21 @@ func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option
 	}
 }
 
+// points yields those of all pages.
+func (o *origin) points(ctx context.Context) documents {
+	return func(yield func(document, error) bool) {
+		for page, err := range o.pages(ctx, &cursor{}) {
+			if err != nil {
+				yield(document{}, err)
+				return
+			}
+			if !yieldAll(page, yield) {
+				return
+			}
+		}
+	}
+}
+
 func (o *origin) noteRounding(payload map[string]any) {
 	for name, value := range payload {
 		if mayBeRounded(value) && !slices.Contains(o.rounded, name) {

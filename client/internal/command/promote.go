@@ -23,10 +23,15 @@ type switched struct {
 	Collection   string   `json:"collection"`
 	Before       string   `json:"before"`
 	Verification *verdict `json:"verification,omitempty"`
+	// Counts is set if the alias was to leave a collection that could be counted.
+	Counts *replacement `json:"counts,omitempty"`
 }
 
 func (r switched) String() string {
 	text := cmp.Or(r.Verification, &verdict{}).String()
+	if r.Counts != nil {
+		text += r.Counts.String()
+	}
 	switch {
 	case r.Collection == "":
 		return text
@@ -105,12 +110,15 @@ func (o *promoteOptions) promote(ctx context.Context, s *settings, args []string
 	if err := o.compare(ctx, s, db, aliases[o.alias], &v); err != nil {
 		return err
 	}
-	result := switched{o.alias, aliases[o.alias], aliases[o.alias], &v}
+	inUse := aliases[o.alias]
+	result := switched{Alias: o.alias, Collection: inUse, Before: inUse, Verification: &v}
+	result.Counts = countReplacement(ctx, s, db, inUse, args[0])
 	if v.Passed {
 		if err := switchAlias(ctx, db, o.alias, result.Before, args[0]); err != nil {
 			return err
 		}
 		result.Collection = args[0]
+		result.warnOfCounts(s)
 	}
 	return errors.Join(writeResult(s, o.output, result), v.err())
 }

@@ -44,3 +44,22 @@ func TestAnUpdateLeavesNoTextWithItsOldVector(t *testing.T) {
 	s.line("load new.csv --collection c --update --embed text")
 	assert.Contains(t, s.line("query c --limit 1 --text corrected"), `{"price":5,"text":"corrected"}`)
 }
+
+func TestAPromotionSaysWhatItWouldDrop(t *testing.T) {
+	s := startInProcess(t)
+	writeText(t, "a.csv", "id,vector\n1,[1 2]\n2,[3 1]\n")
+	s.line("load a.csv --collection v1")
+	assert.NotContains(t, s.line("promote v1 --alias docs --recall 0"), "v1 has")
+	said := s.line("copy v1 v2 --alias docs")
+	assert.Contains(t, said, "v2 has 2 points, and v1 has 2 points")
+	assert.NotContains(t, said, "WARNING")
+
+	s.line("copy v2 v3")
+	writeText(t, "later.csv", "id,vector\n3,[1 4]\n")
+	s.line("load later.csv --collection docs")
+	assert.Regexp(t, "WARNING: v3 has 2 points, but v2 has 3 points.*rollback --alias docs", s.line("promote v3 --alias docs --recall 0"))
+	assert.Contains(t, s.line("copy v2 v4 --alias docs"), "WARNING: v4 has 3 points, but v3 has 2 points")
+
+	want := &replacement{InUse: pointCount{Collection: "v4", Points: 3}, Next: pointCount{Collection: "v1", Points: 2}}
+	assert.Equal(t, want, resultOf[switched](s.desk, "promote v1 --alias docs --recall 0").Counts)
+}

@@ -1,0 +1,83 @@
+package command
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+func TestCopyAddsOnlyTheMissingPoints(t *testing.T) {
+	s := startInProcess(t)
+	writeText(t, "old.csv", "id,vector,state\n1,[1 2],old\n2,[3 1],old\n3,[2 2],old\n4,[2 5],erased\n")
+	writeText(t, "live.csv", "id,vector,state\n2,[3 1],edited\n9,[1 1],later\n")
+	s.line("load old.csv --collection old")
+	s.line("load live.csv --collection live")
+	s.refuses("copy old live --only-missing --overwrite", "changes no stored point")
+
+	said := s.line("copy old live --only-missing --page-size 2 --filter state=old")
+	assert.Contains(t, said, "added 2 missing points, collection live has 4")
+	assert.NotContains(t, said, "WARNING")
+	assert.Contains(t, s.line("query live --id 2"), "edited")
+	assert.Equal(t, copied{Collection: "live", Copied: 1, Points: 5}, resultOf[copied](s.desk, "copy old live --only-missing"))
+	assert.Contains(t, s.line("copy old live --only-missing"), "added 0 missing points")
+}
+
+// An application can write a point after the copy has found it missing.
+func TestALoadOfOnlyNewPointsReplacesNone(t *testing.T) {
+	s := startInProcess(t)
+	writeText(t, "live.csv", "id,vector,state\n2,[3 1],edited\n")
+	s.line("load live.csv --collection live")
+	c, err := vector.Open[document](t.Context(), s.db, "live", vector.MustExist())
+	require.NoError(t, err)
+	var old []document
+	for id := range uint64(3) {
+		old = append(old, document{ID: vector.Num(id), Vectors: map[string]any{"": []float32{1, 2}}, Payload: map[string]any{"state": "old"}})
+	}
+	stats, err := c.Load(t.Context(), vector.Each(old), vector.LoadOptions{OnlyNew: true})
+	require.NoError(t, err)
+	assert.EqualValues(t, 3, stats.Points)
+	assert.Contains(t, s.line("query live --id 2"), "edited")
+}
+
+func TestWhichPointsAnExactCopyRefuses(t *testing.T) {
+	for name, c := range map[string]struct {
+		value   any
+		refused bool
+	}{
+		"a large integer":  {int64(1<<63 - 1), false},
+		"a fraction":       {0.5, false},
+		"an unsigned hash": {float64(1 << 63), true},
+		"a nested one":     {map[string]any{"a": []any{float64(1<<64 - 1)}}, true},
+	} {
+		err := checkExactPoint(document{Payload: map[string]any{"v": c.value}})
+		assert.Equal(t, c.refused, err != nil, name)
+	}
+}
+
+func TestCopyOfMissingPointsRoundsNone(t *testing.T) {
+	s := startServer(t)
+	const hash = "18446744073709551613"
+	for _, name := range []string{"old", "live"} {
+		s.rest("PUT", "/collections/"+name, `{"vectors": {"size": 1, "distance": "Dot"}, "sharding_method": "custom",
+			"strict_mode_config": {"enabled": true, "max_query_limit": 2}}`)
+		s.rest("PUT", "/collections/"+name+"/shards", `{"shard_key": "eu"}`)
+		s.rest("PUT", "/collections/"+name+"/points?wait=true", `{"shard_key": "eu", "points": [{"id": 1, "vector": [1], "payload": {"hash": `+hash+`}}]}`)
+	}
+	s.rest("PUT", "/collections/old/shards", `{"shard_key": "us"}`)
+	s.rest("PUT", "/collections/old/points?wait=true", `{"shard_key": "us", "batch": {"ids": [1, 2, 3], "vectors": [[1], [2], [3]]}}`)
+	assert.Contains(t, s.line("copy old live --only-missing --page-size 2"), "added 3 missing points")
+	assert.Contains(t, fmt.Sprint(s.rest("POST", "/collections/live/points/scroll", `{"limit": 1, "shard_key": "eu"}`)), hash)
+
+	s.rest("POST", "/collections/live/points/delete?wait=true", `{"shard_key": "eu", "points": [1]}`)
+	s.refuses("copy old live --only-missing --page-size 2", "point 1 is not copied: its field hash")
+	s.refuses("copy old live --exact --overwrite --page-size 2", "point 1 is not copied: its field hash")
+	assert.Equal(t, "3\n", s.does("query", "live", "--count"))
+	assert.Contains(t, s.line("copy old live --only-missing --exact=false --page-size 2"), "added 1 missing points")
+
+	s.rest("PATCH", "/collections/old", `{"metadata": {"`+restoreMark+`": "unfinished"}}`)
+	s.refuses("copy old live --only-missing", "the restore of collection old has not finished")
+}
