@@ -22,7 +22,7 @@ type eraseOptions struct {
 	changeFlags
 	where, collections []string
 	record, replay     string
-	renamed            []string
+	renamed, only      []string
 	timeout            time.Duration
 }
 
@@ -33,6 +33,7 @@ func (o *eraseOptions) addFlags(f *flags) {
 	f.StringVar(&o.record, "record", "", "file to which the erasure is appended first; - is standard output")
 	f.StringVar(&o.replay, "replay", "", "record whose erasures to repeat after a restore; - is standard input")
 	f.StringArrayVar(&o.renamed, "renamed", nil, "OLD=NEW: a replay applies the erasures of OLD to collection NEW too")
+	f.StringSliceVar(&o.only, "only", nil, "a replay erases only in these collections, such as a restored copy")
 	f.duration(&o.timeout, "timeout", 5*time.Minute, "how long to wait for the optimizers of a collection, after which the erasure fails as not final")
 }
 
@@ -93,14 +94,28 @@ func (o *eraseOptions) readNames(ctx context.Context, peers clusterclient.Peers)
 		}
 		names.Former[collection] = append(names.Former[collection], former)
 	}
+	for _, name := range o.only {
+		if names.Resolve(name) == "" {
+			return names, commandline.Usage("--only: there is no collection %s", name)
+		}
+	}
 	return names, nil
+}
+
+// targets returns the collections to erase in, and the recorded names that lead to none.
+func (o *eraseOptions) targets(names expiry.Names, erasures []expiry.Erasure) (targets []expiry.Target, gone []string) {
+	targets, gone = names.Targets(erasures)
+	if len(o.only) == 0 {
+		return targets, gone
+	}
+	return names.Among(targets, o.only), gone
 }
 
 // eraseAll goes on after a collection that fails. It returns the collections that the erasures cover.
 func (o *eraseOptions) eraseAll(
 	ctx context.Context, eraser expiry.Eraser, names expiry.Names, erasures []expiry.Erasure, out io.Writer,
 ) (targets []expiry.Target, failed error) {
-	targets, gone := names.Targets(erasures)
+	targets, gone := o.targets(names, erasures)
 	var outcomes []expiry.Outcome
 	for _, target := range targets {
 		outcome, err := eraser.Erase(ctx, target)
@@ -118,13 +133,26 @@ func (o *eraseOptions) eraseAll(
 	for _, name := range gone {
 		_, _ = fmt.Fprintf(out, "%s: there is no such collection; if its points are in another one, add --renamed %[1]s=NEW\n", name)
 	}
-	for _, name := range names.Originals(targets) {
-		_, _ = fmt.Fprintf(out, "%s: is not erased, although a copy of it is; erase it with --collection %[1]s\n", name)
-	}
+	o.reportUntouched(names, targets, out)
 	if failed != nil || o.replay != "" {
 		return targets, failed
 	}
 	return targets, expiry.CheckFields(outcomes)
+}
+
+// reportUntouched names the collections in which the operator may have expected an erasure.
+func (o *eraseOptions) reportUntouched(names expiry.Names, targets []expiry.Target, out io.Writer) {
+	for _, name := range o.only {
+		if len(names.Among(targets, []string{name})) == 0 {
+			_, _ = fmt.Fprintf(out, "%s: no erasure of the record covers this collection\n", name)
+		}
+	}
+	if len(o.only) > 0 {
+		return
+	}
+	for _, name := range names.Originals(targets) {
+		_, _ = fmt.Fprintf(out, "%s: is not erased, although a copy of it is; erase it with --collection %[1]s\n", name)
+	}
 }
 
 func (o *eraseOptions) outcome(points int) string {
@@ -150,7 +178,7 @@ func (o *eraseOptions) checkUnchanged(
 	if err != nil {
 		return fmt.Errorf("the erasure is not final: %w", err)
 	}
-	targets, _ := names.Targets(erasures)
+	targets, _ := o.targets(names, erasures)
 	for _, target := range targets {
 		if !slices.ContainsFunc(erased, func(t expiry.Target) bool { return t.Collection == target.Collection }) {
 			return fmt.Errorf("the erasure is not final: collection %s was promoted or restored meanwhile; "+
@@ -178,6 +206,8 @@ func (o *eraseOptions) erasures(s *session) ([]expiry.Erasure, error) {
 		return nil, commandline.Usage("%s", err)
 	case len(o.renamed) > 0:
 		return nil, commandline.Usage("--renamed is for --replay; name each collection with --collection")
+	case len(o.only) > 0:
+		return nil, commandline.Usage("--only is for --replay; name each collection with --collection")
 	case o.record == "" && !o.plan:
 		return nil, commandline.Usage("a restore would bring the points back; name a file for the record with --record")
 	}

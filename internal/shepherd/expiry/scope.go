@@ -131,6 +131,13 @@ func (n Names) Targets(erasures []Erasure) (targets []Target, gone []string) {
 	return targets, gone
 }
 
+// Among returns the targets that are one of some collections or aliases.
+func (n Names) Among(targets []Target, names []string) []Target {
+	return slices.DeleteFunc(slices.Clone(targets), func(t Target) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return n.Resolve(name) == t.Collection })
+	})
+}
+
 // coverAll returns each collection of one erasure once.
 func (n Names) coverAll(e Erasure) (targets []Target) {
 	listed := map[string]bool{}

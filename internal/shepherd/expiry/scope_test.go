@@ -48,6 +48,19 @@ func TestWhichCollectionsAnErasureCovers(t *testing.T) {
 	}
 }
 
+func TestAReplayIsLimitedToSomeCollections(t *testing.T) {
+	t.Parallel()
+	targets, _ := someNames.Targets([]Erasure{{Collections: []string{"chats", "docs"}}})
+	for only, want := range map[string]string{
+		"chats-restored":   "chats-restored",
+		"live v1-restored": "chats v1-restored",
+		"other":            "",
+		"deleted":          "",
+	} {
+		assert.Equal(t, want, collectionsOf(someNames.Among(targets, strings.Fields(only))), only)
+	}
+}
+
 func TestACollectionGetsOnlyItsOwnErasures(t *testing.T) {
 	t.Parallel()
 	first, second := erasure(t, "user=1", "other", "v1"), erasure(t, "user=2", "other")
