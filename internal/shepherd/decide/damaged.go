@@ -34,16 +34,22 @@ func damagedShards(p topology.ClusterState, recreating map[clusterapi.PeerID]boo
 	for _, c := range p.Collections {
 		var shards []clusterapi.ShardID
 		var outdated []string
+		allSuspended := false
 		for _, s := range c.Shards {
 			if slices.ContainsFunc(s.Replicas, damaged) && !p.WholeWithout(s) {
 				shards = append(shards, s.ID)
 				outdated = append(outdated, outdatedReplicas(p, s)...)
+				allSuspended = allSuspended || onlyUnloadedTwins(s)
 			}
 		}
 		if len(shards) == 0 {
 			continue
 		}
 		text := fmt.Sprintf("shards %v of collection %s could not be loaded, and no Active replica answers: their files are kept; ", shards, c.Name)
+		if allSuspended {
+			text += "if all replicas of a shard failed for one cause, they may be intact: " +
+				"remove that cause, and delete one of their pods alone, while the others run; if that does not help, "
+		}
 		if len(outdated) > 0 {
 			text += FirstNames(outdated, MostNames) + ": such a replica may be newer than your backup, so consider it first; otherwise, "
 		}
@@ -52,6 +58,13 @@ func damagedShards(p topology.ClusterState, recreating map[clusterapi.PeerID]boo
 		notes = append(notes, Note{Reason: ShardDamaged, Subject: c.Name, Text: text, Warning: true, Count: len(shards)})
 	}
 	return notes
+}
+
+// onlyUnloadedTwins reports whether a shard has several replicas, and none is loaded. Pods that start together then wait
+// for one another, and suspend their replicas again even if they could load them.
+func onlyUnloadedTwins(s topology.Shard) bool {
+	loaded := func(r topology.Replica) bool { return r.State != topology.Dummy }
+	return len(s.Replicas) > 1 && !slices.ContainsFunc(s.Replicas, loaded)
 }
 
 // outdatedReplicas describes the replicas that are not Active and have points.

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -28,6 +29,22 @@ func TestOnlyDamagedReplicasAreRecreatedOrReported(t *testing.T) {
 	notes := damagedShards(p, peers)
 	require.Len(t, notes, 1)
 	assert.Regexp(t, `^shards \[0\] of collection words .* shepherd restore --collections words `, notes[0].Text)
+}
+
+func TestSuspendedTwinsAreRestartedBeforeARestore(t *testing.T) {
+	t.Parallel()
+	for twin, restartFirst := range map[clusterapi.ReplicaState]bool{topology.Dummy: true, clusterapi.Dead: false} {
+		p := topology.ClusterState{
+			Members: []topology.Member{{ID: 1, Reported: true}, {ID: 2, Reported: true}},
+			Collections: []topology.Collection{{Name: "words", Shards: []topology.Shard{
+				{Replicas: []topology.Replica{{Peer: 1, State: topology.Dummy}, {Peer: 2, State: twin}}},
+			}}},
+		}
+		notes := damagedShards(p, recreatingPeers(p, History{}))
+		require.Len(t, notes, 1)
+		advised := regexp.MustCompile("delete one of their pods alone.*shepherd restore").MatchString(notes[0].Text)
+		assert.Equal(t, restartFirst, advised, notes[0].Text)
+	}
 }
 
 func TestTheNotesNameADeadReplicaAndAStoppedConsensus(t *testing.T) {
