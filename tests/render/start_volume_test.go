@@ -110,6 +110,34 @@ func TestStartFindsDamageThatTheServerWouldHide(t *testing.T) {
 	})
 }
 
+func TestStartLeavesUnknownIDsOfAnUntestedVersionToTheServer(t *testing.T) {
+	t.Parallel()
+	const untested = `image: {tag: v1.99.0, allowUntestedMinor: "1.99"}`
+	type sealed struct {
+		values, missing string
+		files           map[string]string
+		unloaded        bool
+	}
+	renamed := map[string]string{"mappings_v2": "data", "deleted": "data"}
+	each(t, map[string]sealed{
+		"a new name":            {values: untested, files: renamed},
+		"on a tested version":   {files: renamed, unloaded: true},
+		"an empty new file":     {values: untested, files: map[string]string{"mappings_v2": ""}, unloaded: true},
+		"the ids are lost":      {values: untested, files: map[string]string{"deleted": "data", "e2i": "data"}, unloaded: true},
+		"a known file is empty": {values: untested, files: map[string]string{"mappings": "", "mappings_v2": "data"}, unloaded: true},
+		"other damage":          {values: untested, files: renamed, missing: "version.info", unloaded: true},
+	}, func(t *testing.T, c sealed) {
+		p := newPeer(t, "q-qdrant-0", c.values).replica(t, "mutable_id_tracker.mappings", "mutable_id_tracker.versions", c.missing)
+		p.file(t, segment+"id_tracker.versions", "data")
+		for name, content := range c.files {
+			p.file(t, segment+"id_tracker."+name, content)
+		}
+		require.Error(t, <-p.start(t).done, "the stub of the server fails too")
+		assert.Equal(t, c.unloaded, p.has(notLoaded))
+		assert.Equal(t, !c.unloaded, strings.Contains(p.stderr.String(), "id_tracker.mappings_v2 is an unknown file"))
+	})
+}
+
 func TestStartRemovesOnlyItsOwnFlag(t *testing.T) {
 	t.Parallel()
 	for content, stays := range map[string]bool{"": true, segment: false} {

@@ -110,6 +110,7 @@ remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a r
 {{- else }}
 remedy="A peer with a damaged volume must be replaced, or restored ($page)"
 {{- end }}
+untested_minor={{ include "qdrant.untestedMinor" .root | squote }}
 {{ .root.Files.Get "files/check-volume.sh" | trim }}
 
 {{ tpl (.root.Files.Get "files/isolate-replicas.sh.tpl") . | trim }}
