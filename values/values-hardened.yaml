@@ -8,6 +8,8 @@
 collection:
   replicationFactor: 3
   writeConsistencyFactor: 2
+  # An application that asks for fewer replicas inherits that write consistency factor.
+  spareReplicas: true
 
 # Clients find the CA in the ConfigMap q-qdrant-trust. Add the DNS name of the load balancer to tls.extraNames.
 tls: {mode: strict, issuer: shepherd}

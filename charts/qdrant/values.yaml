@@ -138,6 +138,9 @@ collection:
   # @type: integer|null
   # @min: 1
   minReplicationFactor: null
+  # -- Shepherd adds replicas to a collection, also an existing one, whose writes would need all its replicas and so fail
+  # in every restart. It adds them where they fit, up to `replicationFactor`. See docs/operations/scale.md.
+  spareReplicas: false
   # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it

@@ -85,9 +85,9 @@ suites:
       - "q-shepherd: delete pods"
       - "q-shepherd: get persistentvolumeclaims"
   - name: healing
-    subject: damaged files and too little memory, on the default installation
+    subject: damaged files, too little memory and too few replicas, on the default installation
     minutes: 14
-    tests: [TestSelfHealing]
+    tests: [TestSelfHealing, TestSpareReplicas]
     needs: [nginx]
     uses: []
   - name: autoscaling

@@ -51,13 +51,19 @@ spec:
             {{- with .Values.collection.minReplicationFactor }}
             - {name: SHEPHERD_MIN_REPLICATION_FACTOR, value: {{ int . | quote }}}
             {{- end }}
-            {{- if and .Values.autoscaling.enabled .Values.autoscaling.searchReplicas.enabled (not (include "qdrant.standby" .)) }}
-            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: {{ int .Values.autoscaling.minReplicas | quote }}}
-            {{- with (.Values.resources.limits).memory | default (.Values.resources.requests).memory }}
-            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: {{ quote . }}}
+            {{- if .Values.collection.spareReplicas }}
+            - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: {{ include "qdrant.replicationFactor" . | quote }}}
             {{- end }}
+            {{- $searchReplicas := and .Values.autoscaling.enabled .Values.autoscaling.searchReplicas.enabled (not (include "qdrant.standby" .)) }}
+            {{- if $searchReplicas }}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: {{ int .Values.autoscaling.minReplicas | quote }}}
             {{- with .Values.autoscaling.searchReplicas.except }}
             - {name: SHEPHERD_SEARCH_REPLICAS_EXCEPT, value: {{ join "," . | quote }}}
+            {{- end }}
+            {{- end }}
+            {{- if or $searchReplicas .Values.collection.spareReplicas }}
+            {{- with (.Values.resources.limits).memory | default (.Values.resources.requests).memory }}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: {{ quote . }}}
             {{- end }}
             {{- end }}
             {{- with .Values.rebalance }}

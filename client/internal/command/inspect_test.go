@@ -73,6 +73,11 @@ func TestWarnings(t *testing.T) {
 			"shard 0: the replica on peer 2 is dead", "shard 1 has 1 of 2 replicas", "shard 2: the replica on peer 2 is recovery", "shard 2: the replica on peer 1 is dead",
 			"shard 2 has no active replica: searches fail", "shard 1 is being transferred from peer 1 to peer 2",
 		}},
+		"no replica to spare": {func(i *qdrant.CollectionInfo) { i.Config.Params.WriteConsistencyFactor = qdrant.PtrOf(uint32(2)) }, vector.CollectionStatus{
+			Shards: []vector.ShardStatus{whole.Shards[0], {ID: 1, Replicas: append([]vector.ReplicaStatus{{Peer: 3, State: "Active"}}, whole.Shards[0].Replicas...)}},
+		}, []string{
+			"shard 0 needs all its 2 replicas for each write, so writes fail while one of their servers restarts: add a replica, or lower write_consistency_factor",
+		}},
 		"the server's": {func(i *qdrant.CollectionInfo) { i.Warnings = []*qdrant.CollectionWarning{{Message: "old"}} }, whole, []string{"the server says: old"}},
 	} {
 		assert.Equal(t, c.want, warnings(collection(c.change), c.status), name)

@@ -93,7 +93,12 @@ func replicaWarnings(info *qdrant.CollectionInfo, status vector.CollectionStatus
 		return []string{"the replicas are not checked: this token may not see them, one with the access r or rw may"}
 	}
 	factor := int(info.GetConfig().GetParams().GetReplicationFactor())
+	consistency := int(info.GetConfig().GetParams().GetWriteConsistencyFactor())
 	for _, shard := range status.Shards {
+		if replicas := len(shard.Replicas); replicas >= 2 && replicas <= consistency {
+			list = append(list, fmt.Sprintf("shard %d needs all its %d replicas for each write, so writes fail while one of their servers restarts: "+
+				"add a replica, or lower write_consistency_factor", shard.ID, replicas))
+		}
 		active := 0
 		for _, replica := range shard.Replicas {
 			if replica.State == qdrant.ReplicaState_Active.String() {

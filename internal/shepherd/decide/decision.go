@@ -30,6 +30,8 @@ type Settings struct {
 	// MinReplicationFactor is the fewest replicas of each shard, whatever its collection asks for.
 	MinReplicationFactor int
 	Search               SearchSettings
+	// SparesUpTo is the most replicas of a shard whose writes would need all that its collection asks for; 0 adds none.
+	SparesUpTo int
 	// TemporaryBytes bounds the shards that get temporary replicas in one rollout; 0 means none.
 	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
@@ -69,6 +71,7 @@ func Next(f Snapshot, p topology.ClusterState, h History, s Settings) Decision {
 	d.Plan = plan.Make(p, d.Goal)
 	d.Tasks = append(d.Tasks, answerStops(f, stops, d.Plan.Moves)...)
 	d.Notes = append(d.Notes, blocks(d.Goal, d.Plan.Blocked)...)
+	d.Notes = append(d.Notes, unfitSpares(d.Plan.Unfit)...)
 	return d
 }
 

@@ -51,6 +51,9 @@ const (
 	ConsensusStopped = "ConsensusStopped"
 	UnsafeTimeout    = "UnsafeTimeout"
 	RolloutStuck     = "RolloutStuck"
+
+	NoRoomForSpare        = "NoRoomForSpare"
+	WritesNeedAllReplicas = "WritesNeedAllReplicas"
 )
 
 // slowStart is how long a start may wait for others before it is reported: a pod may have to pull images and wait for

@@ -57,9 +57,9 @@ func (d *draft) fixed(s *shard) bool {
 	return s.keyed || d.goal.Untouched[s.name.Collection] || d.multiplied[s.name.Collection]
 }
 
-// dropSurplus drops replicas beyond the replication factor, if the goal asks for it or shepherd made them.
+// dropSurplus drops replicas beyond the replication factor and the spare ones, if the goal asks for it or shepherd made them.
 func (d *draft) dropSurplus(s *shard) {
-	for len(s.Replicas) > s.factor && d.lasting(s) > 1 {
+	for len(s.Replicas) > max(s.factor, s.withSpares) && d.lasting(s) > 1 {
 		candidates := peersOf(s)
 		if !d.goal.DropSurplus {
 			candidates = slices.Concat(d.surplus(s)...)

@@ -47,6 +47,8 @@ type shard struct {
 	keyed  bool
 	// least is the fewest replicas that a keyed shard should have, and raised what it has added to factor.
 	least, raised int
+	// withSpares is the number of replicas that it should have if they fit; 0 if it gets no spare ones.
+	withSpares int
 	// frozen says why the shard must not be changed; empty if it may be.
 	frozen string
 	// uncompared is true while a received replica is not known to equal its source.
@@ -80,6 +82,7 @@ func newDraft(p topology.ClusterState, w Goal) *draft {
 		for j := range c.Shards {
 			s := &shard{Shard: &c.Shards[j], name: ShardName{c.Name, c.Shards[j].ID}, factor: max(1, c.ReplicationFactor), keyed: c.Keyed}
 			s.least, s.raised = c.MinReplicas, c.Raised
+			s.withSpares = withSpares(*c, w.SparesUpTo)
 			s.frozen = frozen(p, *c, *s.Shard, joined)
 			d.shards = append(d.shards, s)
 			if s.Key != "" {
@@ -204,24 +207,23 @@ func (d *draft) source(s *shard) (clusterapi.PeerID, bool) {
 	}), true
 }
 
-// target returns the best target without a replica of the shard and with room for it: preferably one that the goal does
-// not avoid; then, for a keyed shard, one that has a shard of the same key, because the key may be placed on these
-// peers on purpose; then one in a zone without a copy; then the one that stores the least. The replica on leaver does
-// not count, because it will be removed.
+// target returns the best target without a replica of the shard and with room for it.
 func (d *draft) target(s *shard, leaver clusterapi.PeerID) (clusterapi.PeerID, bool) {
-	var holders []clusterapi.PeerID
-	for _, r := range s.Replicas {
-		if r.Peer != leaver {
-			holders = append(holders, r.Peer)
-		}
-	}
 	candidates := slices.DeleteFunc(slices.Clone(d.targets), func(id clusterapi.PeerID) bool {
 		_, holds := s.On(id)
 		return holds || !d.hasRoom(id, s)
 	})
+	return d.bestTarget(s, leaver, candidates)
+}
+
+// bestTarget prefers a candidate that the goal does not avoid; then, for a keyed shard, one that has a shard of the same
+// key, because the key may be placed on these peers on purpose; then one in a zone without a copy; then the one that
+// stores the least. The replica on leaver does not count, because it will be removed.
+func (d *draft) bestTarget(s *shard, leaver clusterapi.PeerID, candidates []clusterapi.PeerID) (clusterapi.PeerID, bool) {
 	if len(candidates) == 0 {
 		return 0, false
 	}
+	holders := without(peersOf(s), leaver)
 	placed := d.placement(s)
 	return slices.MinFunc(candidates, func(a, b clusterapi.PeerID) int {
 		return cmp.Or(

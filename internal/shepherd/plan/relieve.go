@@ -40,9 +40,10 @@ func (d *draft) relieve() {
 	}
 }
 
-// replaced reports whether another copy that lasts was made to replace the one on the peer, or a search replica does.
+// replaced reports whether another copy that lasts was made to replace the one on the peer, or a search or spare replica does.
 func (d *draft) replaced(s *shard, id clusterapi.PeerID) bool {
-	if len(s.forSearch) > 0 && d.dispensable(s, id) {
+	hasExtra := len(s.forSearch) > 0 || s.withSpares > 0
+	if hasExtra && d.dispensable(s, id) {
 		return true
 	}
 	lasts := func(other clusterapi.PeerID) bool { return other != id && d.serves(s, other) && d.staying(other) }

@@ -91,9 +91,16 @@ func (d *draft) fitsWhole(c searchedCollection, id clusterapi.PeerID, bounds sea
 			missing += s.size()
 		}
 	}
-	stored := d.loads.bytes[id] + missing
-	lacksMemory := 100*stored > bounds.memoryPercent*d.goal.Search.Memory
-	_, lacksDisk := d.goal.lacks(id, 0, missing+bounds.spareDisk*stored)
+	return d.goal.Search.Memory > 0 && d.fitsMore(id, missing, 0, bounds)
+}
+
+// fitsMore reports whether a peer stays within the bounds with more bytes, after those that are on their way to it. Memory
+// without a known size is no bound.
+func (d *draft) fitsMore(id clusterapi.PeerID, more, arriving int64, bounds searchBounds) bool {
+	stored := d.loads.bytes[id] + more
+	memory := d.goal.Search.Memory
+	lacksMemory := memory > 0 && 100*stored > bounds.memoryPercent*memory
+	_, lacksDisk := d.goal.lacks(id, arriving, more+bounds.spareDisk*stored)
 	overQuota := d.goal.Full[id] || d.goal.Filled[id]
 	return !lacksMemory && !lacksDisk && !overQuota
 }

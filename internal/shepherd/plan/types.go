@@ -62,6 +62,9 @@ type Goal struct {
 	Temporaries []Temporary
 	// Search says which shards get replicas beyond their replication factor.
 	Search SearchGoal
+	// SparesUpTo is the most replicas that a shard has with its spare ones; 0 means that none are added. They share MayAdd
+	// and Memory with the search replicas.
+	SparesUpTo int
 	// Indexing are shards that are copied neither for balance nor for searches now, because the receiver would repeat
 	// their index build.
 	Indexing map[ShardName]bool
@@ -131,6 +134,7 @@ const (
 	WhyBalance = "balance"
 	WhyRestart = "restart"
 	WhySearch  = "search"
+	WhySpare   = "spare"
 )
 
 // Kinds returns all kinds of moves.
@@ -140,11 +144,11 @@ func Kinds() []Kind { return []Kind{ReplicateShard, MoveShard, DropReplica, Remo
 func (k Kind) Whys() []string {
 	switch k {
 	case ReplicateShard:
-		return []string{WhyRepair, WhyDrain, WhyRestart, WhySearch}
+		return []string{WhyRepair, WhyDrain, WhyRestart, WhySearch, WhySpare}
 	case MoveShard:
 		return []string{WhyDrain, WhyBalance}
 	case DropReplica:
-		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance, WhyRestart, WhySearch}
+		return []string{WhyLost, WhyRepair, WhyDrain, WhyBalance, WhyRestart, WhySearch, WhySpare}
 	case RemovePeer:
 		return []string{WhyForget}
 	case Abandon:
@@ -182,6 +186,8 @@ func Words(kind Kind, shard, from, to string) string {
 type Plan struct {
 	Moves   []Move
 	Blocked []Block
+	// Unfit are the shards whose spare replicas do not fit. Nothing waits for them.
+	Unfit []ShardName
 }
 
 // Block is a part of the goal that is not possible now, with the reason. One block stands for all shards that wait for

@@ -85,6 +85,28 @@ NEXT
 `, status(f, p).Text())
 }
 
+func TestStatusWarnsOfWritesThatNeedAllReplicas(t *testing.T) {
+	t.Parallel()
+	f, p := settled(3)
+	p.Collections = []topology.Collection{collection("words", 2, []int{0, 1}, []int{0, 1, 2})}
+	assert.Empty(t, status(f, p).Notes)
+
+	p.Collections[0].WriteConsistencyFactor = 2
+	s := status(f, p)
+	require.Len(t, s.Notes, 1)
+	assert.True(t, s.Notes[0].Warning)
+	assert.Contains(t, s.Notes[0].Text, "the shards words/0 need all their replicas")
+	assert.True(t, s.Whole)
+	assert.Empty(t, decide.Next(f, p, decide.History{}, settings).Notes, "the warnings of tend fire an alert")
+
+	tight := settings
+	tight.SparesUpTo, tight.Search.Memory = 3, mib
+	notes := decide.Next(f, p, decide.History{}, tight).Notes
+	require.Len(t, notes, 1)
+	assert.Equal(t, decide.NoRoomForSpare, notes[0].Reason)
+	assert.False(t, notes[0].Warning)
+}
+
 func TestStatusOfVolumesThatGrow(t *testing.T) {
 	t.Parallel()
 	const gib = 1 << 30

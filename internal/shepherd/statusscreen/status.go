@@ -128,6 +128,7 @@ func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState,
 		s.Leader, s.Term = leader(p)
 	}
 	s.Notes = append(s.Notes, protocol.FeatureNotes(f.State)...)
+	s.Notes = append(s.Notes, decide.WritesNeedingAllReplicas(p)...)
 	for _, silent := range p.Silent {
 		switch {
 		case silent.Err == "":

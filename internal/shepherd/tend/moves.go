@@ -30,10 +30,12 @@ func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.
 	}
 }
 
-// abortedBy reports whether one of the moves drops the search replica that a transfer fills.
+// abortedBy reports whether one of the moves drops the search or spare replica that a transfer fills.
 func abortedBy(moves []plan.Move, transfer plan.Move) bool {
-	drop := plan.Move{Kind: plan.DropReplica, Shard: transfer.Shard, From: transfer.To, Why: plan.WhySearch}
-	return slices.Contains(moves, drop)
+	drop := func(why string) plan.Move {
+		return plan.Move{Kind: plan.DropReplica, Shard: transfer.Shard, From: transfer.To, Why: why}
+	}
+	return slices.Contains(moves, drop(plan.WhySearch)) || slices.Contains(moves, drop(plan.WhySpare))
 }
 
 // start begins one move and reports whether others may start too.
