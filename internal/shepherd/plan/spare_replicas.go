@@ -19,51 +19,36 @@ func withSpares(c topology.Collection, upTo int) int {
 	if !needsAll || c.Keyed || strings.HasPrefix(c.Name, marks.SmokePrefix) {
 		return 0
 	}
-	wanted := min(c.WriteConsistencyFactor+1, upTo)
-	if wanted <= c.ReplicationFactor {
+	// With fewer, the writes would still need all replicas, and so depend on even more pods.
+	wanted := c.WriteConsistencyFactor + 1
+	if wanted > upTo {
 		return 0
 	}
 	return wanted
 }
 
-// reconcileSpareReplicas drops those whose transfers have failed. If nothing else is to be done, it adds the missing ones,
-// and returns the shards for which they do not fit.
+// reconcileSpareReplicas drops those that are in the way. If nothing else is to be done, it adds the missing ones, and
+// returns the shards for which they do not fit.
 func (d *draft) reconcileSpareReplicas() (unfit []ShardName) {
-	for _, s := range d.shards {
-		for _, id := range peersOf(s) {
-			if d.goal.Avoid[s.name][id] && d.isUnfinishedSpare(s, id) {
-				d.do(s, Move{Kind: DropReplica, From: id, Why: WhySpare})
-			}
-		}
-	}
+	d.dropUnfinishedSpares()
+	d.dropSparesForRoom()
 	if len(d.moves) > 0 || !d.goal.Search.MayAdd || !d.settled() {
 		return nil
 	}
 	for _, s := range d.shards {
-		missing := min(s.withSpares, len(d.targets)) - len(s.Replicas)
-		inDoubt := s.frozen != "" || d.goal.Differing[s.name]
-		if missing <= 0 || inDoubt || d.awaitsAnyComparison(s) {
+		missing := s.withSpares - len(s.Replicas)
+		inDoubt := s.frozen != "" || d.goal.Differing[s.name] || d.awaitsAnyComparison(s)
+		if missing <= 0 || inDoubt || s.withSpares > len(d.targets) {
 			continue
 		}
-		// With only some of them, the writes would depend on even more pods.
-		if len(d.fitting(s)) < missing {
+		fitting := d.fitting(s)
+		if len(fitting) < missing {
 			unfit = append(unfit, s.name)
 			continue
 		}
-		d.addSpareReplicas(s, missing)
+		d.addSpareReplicas(s, missing, fitting)
 	}
 	return unfit
-}
-
-func (d *draft) addSpareReplicas(s *shard, missing int) {
-	for range missing {
-		from, hasSource := d.source(s)
-		to, hasTarget := d.bestTarget(s, 0, d.fitting(s))
-		if !hasSource || !hasTarget || d.goal.avoids(s.name, to) {
-			return
-		}
-		d.do(s, Move{Kind: ReplicateShard, From: from, To: to, Why: WhySpare})
-	}
 }
 
 // fitting returns the targets without a replica of the shard that have memory and disk space for one.
@@ -74,9 +59,74 @@ func (d *draft) fitting(s *shard) []clusterapi.PeerID {
 	})
 }
 
-// isUnfinishedSpare reports whether the replica of a peer is not Active, and the shard has its replication factor without it.
-func (d *draft) isUnfinishedSpare(s *shard, id clusterapi.PeerID) bool {
-	r, _ := s.On(id)
-	unfinished := r.State == clusterapi.Dead || r.State == clusterapi.Partial || r.State == clusterapi.Recovery
-	return s.withSpares > 0 && unfinished && d.dispensable(s, id)
+// addSpareReplicas adds all that are missing, or none.
+func (d *draft) addSpareReplicas(s *shard, missing int, fitting []clusterapi.PeerID) {
+	candidates := slices.DeleteFunc(fitting, func(id clusterapi.PeerID) bool { return d.goal.avoids(s.name, id) })
+	if len(candidates) < missing {
+		return
+	}
+	for range missing {
+		from, _ := d.source(s) // all replicas of a settled cluster are Active
+		to, _ := d.bestTarget(s, 0, candidates)
+		candidates = without(candidates, to)
+		d.do(s, Move{Kind: ReplicateShard, From: from, To: to, Why: WhySpare})
+	}
+}
+
+// dropUnfinishedSpares drops those whose transfers have failed, and those whose transfers would hold up a drain or a repair.
+// The drop aborts the transfer.
+func (d *draft) dropUnfinishedSpares() {
+	urgent := d.drainsOrRepairs()
+	for _, s := range d.shards {
+		if s.withSpares == 0 {
+			continue
+		}
+		for _, r := range slices.Clone(s.Replicas) {
+			copied := r.State == clusterapi.Partial || r.State == clusterapi.Recovery
+			failed := d.goal.Avoid[s.name][r.Peer] && (copied || r.State == clusterapi.Dead)
+			inTheWay := urgent && copied && d.isNew(s, r.Peer)
+			if (failed || inTheWay) && d.dispensable(s, r.Peer) {
+				d.do(s, Move{Kind: DropReplica, From: r.Peer, Why: WhySpare})
+			}
+		}
+	}
+}
+
+// isNew reports whether a peer receives its replica whole. One that catches up after a restart is soon Active again.
+func (d *draft) isNew(s *shard, id clusterapi.PeerID) bool {
+	return slices.ContainsFunc(d.goal.Received, func(r Received) bool { return r.Shard == s.name && r.To == id && r.Why == "" })
+}
+
+// dropSparesForRoom drops those of one peer, if that makes room there for a shard that finds none. They have fitted once,
+// but grow with their collections.
+func (d *draft) dropSparesForRoom() {
+	blocked := slices.IndexFunc(d.blocked, func(b Block) bool { return b.Cause == NoRoom })
+	if blocked < 0 {
+		return
+	}
+	waiting := d.shards[slices.IndexFunc(d.shards, func(s *shard) bool { return s.name == d.blocked[blocked].Shard })]
+	for _, id := range d.targets {
+		spares, bytes := d.sparesOn(id)
+		room := d.goal.Room[id]
+		room.Free += bytes
+		_, holds := waiting.On(id)
+		if holds || len(spares) == 0 || !room.Holds(d.arriving[id]+waiting.size()) {
+			continue
+		}
+		for _, s := range spares {
+			d.do(s, Move{Kind: DropReplica, From: id, Why: WhySpare})
+		}
+		return
+	}
+}
+
+// sparesOn returns the shards that have their replication factor without their replica on a peer, and the size of those replicas.
+func (d *draft) sparesOn(id clusterapi.PeerID) (spares []*shard, bytes int64) {
+	for _, s := range d.shards {
+		if s.withSpares > 0 && d.confirmed(s, id) && d.dispensable(s, id) {
+			spares = append(spares, s)
+			bytes += s.size()
+		}
+	}
+	return spares, bytes
 }

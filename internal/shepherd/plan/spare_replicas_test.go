@@ -31,6 +31,8 @@ func TestWhichShardsGetSpareReplicas(t *testing.T) {
 		"one replica":              {"1 2 3", "a/1: 1", 2, []string{"spare a/0: copy 1>2", "spare a/0: copy 2>3"}},
 		"more peers":               {"1 2 3 4 5", "a/2: 1,2", 2, []string{"spare a/0: copy 1>3"}},
 		"two peers":                {"1 2", "a/2: 1,2", 2, []string{}},
+		"one of two peers":         {"1 2", "a/1: 1", 2, []string{}},
+		"a consistency of 3":       {"1 2 3 4", "a/1: 1", 3, []string{}},
 		"a consistency of 1":       {"1 2 3", "a/1: 1", 1, []string{}},
 		"one of two":               {"1 2 3", "a/2: 1,2", 1, []string{}},
 		"two of three":             {"1 2 3 4", "a/3: 1,2,3", 2, []string{}},
@@ -56,12 +58,13 @@ func TestASpareReplicaThatIsNotAddedBlocksNothing(t *testing.T) {
 		change func(*Goal)
 		unfit  bool
 	}{
-		"little memory":         {func(g *Goal) { g.Search.Memory = 150 }, true},
-		"a full peer":           {func(g *Goal) { g.Full = peers(3) }, true},
-		"little disk":           {func(g *Goal) { g.Room = map[clusterapi.PeerID]Room{3: {Known: true, Free: 250, Size: 1000}} }, true},
-		"it is turned off":      {func(g *Goal) { g.SparesUpTo = 0 }, false},
-		"a backup or a rollout": {func(g *Goal) { g.Search.MayAdd = false }, false},
-		"replicas that differ":  {func(g *Goal) { g.Differing = map[ShardName]bool{searched: true} }, false},
+		"little memory":          {func(g *Goal) { g.Search.Memory = 150 }, true},
+		"a full peer":            {func(g *Goal) { g.Full = peers(3) }, true},
+		"little disk":            {func(g *Goal) { g.Room = map[clusterapi.PeerID]Room{3: {Known: true, Free: 250, Size: 1000}} }, true},
+		"a peer that has failed": {func(g *Goal) { g.Avoid = map[ShardName]map[clusterapi.PeerID]bool{searched: peers(3)} }, false},
+		"it is turned off":       {func(g *Goal) { g.SparesUpTo = 0 }, false},
+		"a backup or a rollout":  {func(g *Goal) { g.Search.MayAdd = false }, false},
+		"replicas that differ":   {func(g *Goal) { g.Differing = map[ShardName]bool{searched: true} }, false},
 	} {
 		for _, collection := range []string{"a/1: 1", "a/2: 1,2"} {
 			p, goal := withSpareGoal(t, "1 2 3", collection, 2)
@@ -88,12 +91,17 @@ func TestWhichSpareReplicasAreDropped(t *testing.T) {
 	failed := func(g *Goal) { g.Avoid = map[ShardName]map[clusterapi.PeerID]bool{searched: peers(3)} }
 	full := func(g *Goal) { g.Full, g.Relieve = peers(3), peers(3) }
 	leavesFullPeers := func(g *Goal) { g.Leaving, g.Running, g.Full = peers(3), peers(3), peers(4) }
+	copies := func(g *Goal) { g.Received = []Received{{Shard: searched, From: 1, To: 3, Stage: Copying}} }
+	drains := func(g *Goal) { g.Leaving, g.Running = peers(4), peers(4) }
 	for name, c := range map[string]struct {
 		collection string
 		change     func(*Goal)
 		want       []string
 	}{
 		"a failed transfer":           {"a/2: 1,2,3d", failed, []string{"spare a/0: drop 3"}},
+		"a transfer":                  {"a/2: 1,2,3p+3", copies, []string{}},
+		"a transfer in a scale-down":  {"a/2: 1,2,3p+3", func(g *Goal) { copies(g); drains(g) }, []string{"spare a/0: drop 3"}},
+		"a recovery in a scale-down":  {"a/2: 1,2,3p+3", drains, []string{}},
 		"it has recovered":            {"a/2: 1,2,3", failed, []string{}},
 		"the factor needs it":         {"a/2: 1,3d", failed, []string{}},
 		"another one is Dead too":     {"a/2: 1,2d,3d", failed, []string{}},
@@ -108,5 +116,24 @@ func TestWhichSpareReplicasAreDropped(t *testing.T) {
 		made := Make(p, goal)
 		assert.Equal(t, c.want, lines(made.Moves), name)
 		assert.Empty(t, made.Blocked, name)
+	}
+}
+
+func TestSpareReplicasMakeRoomForARepair(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		free int64
+		want []string
+	}{
+		"there is room":              {2000, []string{"repair b/0: copy 1>3"}},
+		"there is room without them": {500, []string{"spare a/0: drop 3"}},
+		"their room is not enough":   {10, []string{}},
+	} {
+		p := drawn(t, "1 2 3", "a/2: 1,2,3", "b/3: 1*500,2*500")
+		p.Collections[0].WriteConsistencyFactor = 2
+		goal := goalOf(p)
+		goal.SparesUpTo = 3
+		goal.Room = map[clusterapi.PeerID]Room{3: {Known: true, Free: c.free, Size: 1000}}
+		assert.Equal(t, c.want, lines(Make(p, goal).Moves), name)
 	}
 }
