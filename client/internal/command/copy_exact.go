@@ -9,10 +9,14 @@ import (
 const inexactAdvice = "switch to the source itself, for example with vector promote, or accept the change with --exact=false"
 
 // checkExactSource refuses a source of which no copy can be exact.
-func checkExactSource(source *origin) error {
+func (c *copying) checkExactSource(source *origin) error {
 	name := source.c.Name()
 	if source.info.Raw.GetConfig().GetMetadata()[restoreMark] != nil {
 		return fmt.Errorf("nothing is copied: the restore of collection %s has not finished; run that restore again", name)
+	}
+	// A copy of the missing points may run beside writers, and the next one adds what it has not seen.
+	if doubt := doubtOf(source.info.Raw); doubt != "" && !c.onlyMissing {
+		return fmt.Errorf("nothing is copied from collection %s: %s; stop its writers, and try again when it is green", name, doubt)
 	}
 	if source.losesPrecision() {
 		return fmt.Errorf("nothing is copied: collection %s has the datatype turbo4, which changes vectors that are written again; %s", name, inexactAdvice)

@@ -51,16 +51,16 @@ func (m *migration) checkDistinct(ctx context.Context) error {
 	// A copy that this command has created shows that the sides were distinct then.
 	suspicious := slices.ContainsFunc(m.pairs, func(p *pair) bool { return p.peers == samePeers && p.plan.State == foreignCollection })
 	oneCluster := false
-	err := withScratchCollection(ctx, m.s, m.destination, func(name string) error {
-		names, err := m.source.Collections(ctx)
-		oneCluster = slices.Contains(names, name)
+	err := withScratchCollection(ctx, m.s, m.destination, func(name string) (err error) {
+		// A list would leave the collection out for a token that may not see it.
+		oneCluster, err = m.source.HasCollection(ctx, name)
 		return err
 	})
 	switch {
 	case oneCluster:
 		return errors.New("--target and --to lead to one cluster: check both")
 	case err != nil && suspicious:
-		return fmt.Errorf("--target and --to have the same peer ids, and only a key that may create a collection at the destination "+
+		return fmt.Errorf("--target and --to have the same peer ids, and only keys for the whole of both clusters "+
 			"can tell a copy of the volumes from one cluster: %w", err)
 	case err != nil:
 		m.s.note("WARNING: check that --target and --to lead to two clusters, which this command could not find out: %v", err)
