@@ -18,7 +18,7 @@ import (
 const testdata = "../testdata"
 
 // TestGolden keeps what each profile and each .in.yaml renders, for people to review. A profile that goes on top of
-// another one is kept as its difference from that.
+// another one is kept as its difference from that. Each form of the start script is kept once.
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	var outputs []string
@@ -45,6 +45,11 @@ func TestGolden(t *testing.T) {
 		require.NoError(t, err)
 		check(strings.Replace(filepath.Base(input), ".in.", ".out.", 1), func(t *testing.T) string { return manifests(t, string(values)) })
 	}
+	for suffix, values := range map[string]string{"": "", "-without-cluster": `{replicas: 1, cluster: {enabled: false}}`} {
+		for _, script := range []string{"start", "start-with-shepherd"} {
+			check(script+suffix+".out.yaml", func(t *testing.T) string { return startScript(t, values, script+".sh") })
+		}
+	}
 	golden.NoOrphans(t, filepath.Join(testdata, "*.out.*"), outputs)
 }
 
@@ -54,6 +59,20 @@ func manifests(t *testing.T, values string, options ...chart.Option) string {
 	files, err := chart.Files(t, values, options...)
 	require.NoError(t, err)
 	return normal(t, chart.Join(files))
+}
+
+// startScript returns an entry of the ConfigMap. As YAML, it is among the manifests whose scripts `make lint` checks.
+func startScript(t *testing.T, values, key string) string {
+	t.Helper()
+	files, err := chart.Files(t, values)
+	require.NoError(t, err)
+	for _, entry := range startScriptEntry.FindAllStringSubmatch(chart.Join(files), -1) {
+		if entry[1] == key {
+			return "data:\n" + entry[0]
+		}
+	}
+	require.FailNow(t, "not rendered", "no ConfigMap has %s", key)
+	return ""
 }
 
 // lineNumbers would change with each line that the lower profile gains.
@@ -70,15 +89,19 @@ func difference(t *testing.T, lower, upper string) string {
 	return lineNumbers.ReplaceAllString(text, "@@")
 }
 
-// normal puts placeholders for what changes without a change of the chart: its version, and the dashboards, which another test
-// compares with their files.
+// normal puts placeholders for the chart's version, for the dashboards, which another test compares with their files, and for
+// the start scripts, which have golden files of their own.
 func normal(t *testing.T, text string) string {
 	t.Helper()
 	text = strings.ReplaceAll(text, "helm.sh/chart: qdrant-"+chart.Loaded(t).Metadata.Version, "helm.sh/chart: qdrant-CHART-VERSION")
+	text = startScriptEntry.ReplaceAllString(text, "  $1: |\n    THE START SCRIPT\n")
 	return dashboardEntry.ReplaceAllString(text, "$1: |\n    THE CONTENT OF dashboards/$1\n")
 }
 
-var dashboardEntry = regexp.MustCompile(`(qdrant-overview\.json): \|\n(?:    .*\n)+`)
+var (
+	dashboardEntry   = regexp.MustCompile(`(qdrant-overview\.json): \|\n(?:    .*\n)+`)
+	startScriptEntry = regexp.MustCompile(`  (start(?:-with-shepherd)?\.sh): \|\n(?:    .*\n)+`)
+)
 
 // TestGoldenConfigurationOfCompose: compose.proxy.yaml uses the proxy's configuration as the chart renders it.
 func TestGoldenConfigurationOfCompose(t *testing.T) {

@@ -1,0 +1,311 @@
+data:
+  start.sh: |
+    #!/bin/bash
+    set -euo pipefail
+    cd /qdrant
+    # The soft limit of open files is often 1024, but every segment opens several files.
+    ulimit -Sn "$(ulimit -Hn)"
+    say() { printf '%s start: %s\n' "$(date -u +%FT%TZ)" "$*" >&2; }
+    # `shepherd status` shows this line.
+    refuse() {
+      say "not starting: $*"
+      exit 1
+    }
+    # A Secret that was made with echo or from a file ends in a line feed, which no client can send.
+    for key in QDRANT__SERVICE__{,ALT_,READ_ONLY_}API_KEY; do
+      if [[ ${!key:-} =~ [^[:space:]](.*[^[:space:]])? ]]; then
+        export "$key=${BASH_REMATCH[0]}"
+      elif [ "$key" != QDRANT__SERVICE__API_KEY ]; then
+        unset "$key"
+      fi
+    done
+    # From 1.19 on, the server takes an empty key for none, and accepts every request.
+    if [[ ${QDRANT__SERVICE__API_KEY-not set} != *[^[:space:]]* ]]; then
+      refuse 'the API key is empty, and the server would accept every request. Write a key into its Secret'
+    fi
+    # Only the consensus gives a collection a UUID.
+    grep -ls '"uuid":null' storage/collections/*/config.json | while read -r config; do
+      say "warning: ${config%/*} seems to come from a server without cluster mode, so Qdrant can erase it. See docs/operations/cluster-mode.md"
+    done || true
+    arguments=()
+    
+    scheme=http
+    name=q-qdrant
+    domain=q-qdrant-headless.$POD_NAMESPACE.svc.cluster.local
+    bootstrap=$name-0
+    # PID 1 ignores a signal without a handler. Without this trap, a pod that waits here stops only after its grace period.
+    trap 'exit 143' TERM
+    # ask prints whether a pod responds on port 6335: yes, no, or unknown. Only a refused connection or a name that does not
+    # exist is a no. On a busy machine or network, a peer that runs may not respond in time.
+    ask() {
+      local error
+      if error=$(timeout 5 bash -c "</dev/tcp/$1.$domain/6335" 2>&1); then
+        echo yes
+      elif [[ $error =~ 'Connection refused'|'Name or service not known'|'No address associated' ]]; then
+        echo no
+      else
+        echo unknown
+      fi
+    }
+    # The existence of the file is not enough: a refused or interrupted join leaves a file with term 0.
+    joined() { grep -q '"hard_state":{"term":[1-9]' storage/raft_state.json 2>/dev/null; }
+    if ! joined && compgen -G 'storage/collections/*' >/dev/null; then
+      refuse 'the volume has collections but belongs to no cluster, and in cluster mode Qdrant can erase them later.' \
+        'Set cluster.enabled=false and restore a backup into a new release (docs/operations/cluster-mode.md),' \
+        'or accept that with cluster.allowUnclusteredData=true'
+    fi
+    # A copy of another release's volume has the addresses of that release. Its server would take the place of a peer there.
+    # The official chart writes addresses without a namespace.
+    knows() { grep -Eq "://[^./]*\.$name-headless$1" storage/raft_state.json; }
+    if joined && grep -q '://[a-z]' storage/raft_state.json &&
+      ! knows "\.${POD_NAMESPACE}[.:]" && { knows '\.' || ! knows :; }; then
+      refuse 'the volume belongs to a peer of another release or namespace. To restore volume snapshots, set shepherd.enabled=true'
+    fi
+    
+    # A peer that has joined before starts from its own state and does not wait for others, so that the whole cluster can
+    # restart. A new peer joins through pod 0. It waits until pod 0 is up, because a failed attempt ends the process.
+    if ! joined; then
+      if [ "$POD_NAME" != "$bootstrap" ]; then
+        until [ "$(ask "$bootstrap")" = yes ]; do say "waiting for $bootstrap to respond on port 6335 before joining its cluster"; sleep 1; done
+      else
+        # Pod 0 with an empty volume starts a new cluster, unless another pod responds. In that case pod 0 has lost its
+        # volume, and a second cluster at the same address would return empty results to clients. While the lost peer still
+        # has shards, the server refuses the join and logs the reason.
+        for ordinal in $(seq 1 15); do
+          while answer=$(ask "$name-$ordinal"); [ "$answer" = unknown ]; do
+            say "the volume is empty, and it is not known whether $name-$ordinal runs: waiting, because this pod must not start a second cluster"
+            sleep 1
+          done
+          if [ "$answer" = yes ]; then
+            say "the volume is empty and $name-$ordinal responds: joining its cluster instead of starting a second one"
+            bootstrap=$name-$ordinal
+            break
+          fi
+        done
+      fi
+    fi
+    uri=$scheme://$POD_NAME.$domain:6335
+    # The official chart stores a shorter address. A new one needs a majority without this peer, so one or two peers keep theirs.
+    if joined && [ "$(grep -o '://' storage/raft_state.json | wc -l)" -lt 3 ]; then
+      self=$(grep -o '"this_peer_id":[0-9]*' storage/raft_state.json) || true
+      if stored=$(grep -o "\"${self#*:}\":\"$scheme://[^/\"]*" storage/raft_state.json); then uri=${stored##*\"}; fi
+    fi
+    arguments+=(--uri "$uri" --bootstrap "$scheme://$bootstrap.$domain:6335")
+    
+    page=docs/operations/damaged-files.md
+    remedy="A peer with a damaged volume must be replaced, or restored ($page)"
+    # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
+    # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
+    # before that. The sidecar removes them when the replica is Active again.
+    preserve() {
+      local to=storage/.shepherd/damaged/${1#storage/collections/}
+      if [ -e "$to" ]; then return; fi
+      if ! { mkdir -p "${to%/*}" && cp -al "$1" "$to.new" && mv "$to.new" "$to"; }; then
+        refuse "cannot preserve the files of $1, which may be damaged. If the volume is full, expand it (docs/operations/grow.md)"
+      fi
+    }
+    overwrite() {
+      printf '%s' "$2" > "$1.new"
+      sync -f "$1.new"
+      mv "$1.new" "$1"
+    }
+    # unload keeps the server from loading a replica. The server's own flags are empty, and ours have the reason.
+    unload() {
+      preserve "$1"
+      overwrite "${1%/*}/shard_${1##*/}.initializing" "$2"
+    }
+    # read_states reads what this peer knows of a replica's shard. It sets self to its own id, state to that of its own
+    # replica, and twins to the other replicas, as "ID":"STATE".
+    read_states() {
+      local peers=''
+      states='' self='' state=''
+      { read -r states < "$1/replica_state.json"; } 2>/dev/null || true
+      if [[ $states =~ \"this_peer_id\":([0-9]+) ]]; then self=${BASH_REMATCH[1]}; fi
+      if [[ $states =~ \"peers\":\{([^}]*) ]]; then peers=${BASH_REMATCH[1]}; fi
+      if [[ $peers =~ \"$self\":\"([A-Za-z]+) ]]; then state=${BASH_REMATCH[1]}; fi
+      twins=${peers/\"$self\":\"$state\"/}
+    }
+    has_active_twin() { [[ $twins = *'"Active"'* ]]; }
+    is_only_peer() { ! grep -qs '://.*://' storage/raft_state.json; }
+    # A segment whose creation was interrupted has no points, and the server may delete it.
+    has_points() {
+      [[ $1 != *.deleted ]] &&
+        [[ -s $1/mutable_id_tracker.mappings || -s $1/mutable_id_tracker.versions || -s $1/id_tracker.versions ]]
+    }
+    # The server takes a segment without ids for empty, and deletes points without versions.
+    has_ids() {
+      local mutable=$1/mutable_id_tracker
+      if [ -s "$mutable.mappings" ]; then
+        # A flush writes the ids, then the versions, then segment.json.
+        [[ -s $mutable.versions || ! $1/segment.json -nt $mutable.mappings ]]
+      elif [ -s "$1/id_tracker.mappings" ]; then
+        ! cmp -s -n 16 "$1/id_tracker.mappings" /dev/zero
+      else
+        [ -s "$1/id_tracker.i2e" ]
+      fi
+    }
+    # A kill during the deletion of a named vector leaves a part of a directory that the segment does not use.
+    uses_vectors() {
+      local name=${2#"$1"/vector_storage} config
+      config=$(<"$1/segment.json")
+      [[ $config =~ \""${name#-}"\":\{\"size\"[^{]*\"storage_type\":\"([A-Za-z]*) && ${BASH_REMATCH[1]} != Empty ]]
+    }
+    # The server creates a missing file of vectors anew, and then serves the points without them.
+    has_vectors() {
+      local storage
+      for storage in "$1"/vector_storage*; do
+        if [[ -e $storage/deleted.dat && ! -s $storage/matrix.dat ]]; then
+          if [ ! -s "$1/segment.json" ] || uses_vectors "$1" "$storage"; then return 1; fi
+        fi
+      done
+    }
+    # The server deletes a segment without a version.
+    complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
+    # A kill during the drop of a replica leaves a part of it, which the server would load if the shard came back.
+    finish_drop() {
+      if has_active_twin; then rm -rf "$1"/{wal,{newest,oldest}_clocks.json,applied_seq.json,segments{_manifest.json,}}; fi
+    }
+    # set_aside moves a collection that lacks a file away, because the server deletes it when a client creates that name
+    # again. Beside other peers, the consensus could bring the collection back with empty replicas that count as Active.
+    set_aside() {
+      is_only_peer || refuse "$2 is empty or missing. $remedy"
+      mkdir -p storage/.shepherd/unreadable
+      mv "$1" "storage/.shepherd/unreadable/${1##*/}.$EPOCHSECONDS"
+      say "warning: $2 is empty or missing"
+    }
+    # reconsider lets each start decide anew on a replica that an earlier one has unloaded. One that is being recovered
+    # keeps its flag, because the server may have deleted a part of it. So does one that has missed writes, and that only a
+    # snapshot of the consensus has made Active.
+    reconsider() {
+      local replica=$1 flag=$2
+      [ -s "$flag" ] || return 0
+      case $state in
+        Active | '') [ -e "storage/.shepherd/damaged/${replica#storage/collections/}/outdated" ] || rm "$flag" ;;
+        ManualRecovery) mv "$flag" "${flag%.*}.suspended" ;;
+      esac
+    }
+    # check_replica finds the damage with which the server would start, and lose points.
+    check_replica() {
+      local replica=$1 collection=${1%/*} segment file
+      local flag=$collection/shard_${replica##*/}.initializing
+      read_states "$replica"
+      reconsider "$replica" "$flag"
+      if [[ ! -d $replica/segments || -e $flag ]]; then return; fi
+      if [[ $states = *'"is_local":false'* ]]; then
+        finish_drop "$replica"
+        return
+      fi
+      for segment in "$replica"/segments/*; do
+        has_points "$segment" || continue
+        for file in "$collection/config.json" "$replica/replica_state.json"; do
+          [ -s "$file" ] || { set_aside "$collection" "$file"; return; }
+        done
+        if complete_segment "$segment"; then continue; fi
+        say "warning: $segment lacks its version, ids or vectors, so the server does not load this replica. See $page"
+        if ! has_active_twin; then
+          say "to give up the points of that segment: kubectl exec ${POD_NAME:-POD} -c qdrant --" \
+            "mv ${segment@Q} storage/.shepherd/ && kubectl delete pod ${POD_NAME:-POD}"
+        fi
+        unload "$replica" "$segment"
+      done
+    }
+    # each_replica calls a function with each directory. The server deletes shard_config.json first when it deletes a shard.
+    each_replica() {
+      local replica
+      for replica in storage/collections/{*,.[!.]*}/[0-9]*; do
+        if [ -e "$replica/shard_config.json" ]; then "$1" "$replica"; fi
+      done
+    }
+    rm -rf storage/.shepherd/damaged/{*,.[!.]*}/*.new
+    each_replica check_replica
+    for aside in storage/.shepherd/unreadable/{*,.[!.]*}; do
+      if [ -e "$aside" ]; then say "warning: the server runs without the damaged collection in $aside. See $page"; fi
+    done
+    
+    # A replica that is not loaded, a Dummy, must not count as Active on this peer if its shard has others. It would
+    # acknowledge a request for an index, which gets an absent twin marked Dead, and as the source of a transfer it would stop
+    # this peer's consensus for good. So it becomes Dead, which the server recovers from a twin. Where that is not safe, it
+    # is suspended: it gets the state ManualRecovery, on this peer only.
+    set_state() { overwrite "$1/replica_state.json" "${states/\"$self\":\"$state\"/\"$self\":\"$2\"}"; }
+    # forget_transfers removes the transfers from a replica, because a Dummy cannot apply their end.
+    forget_transfers() {
+      local file=${1%/*}/shard_transfers kept
+      grep -qs "\"from\":$self," "$file" || return 0
+      kept=$(sed 's/^\[//; s/\]$//; s/,{"shard_id":/\n{"shard_id":/g' "$file" |
+        sed "/^{\"shard_id\":${1##*/},[^{]*\"from\":$self,/d" | paste -sd,)
+      overwrite "$file" "[$kept]"
+    }
+    # find_dummy adds a replica to dummies if it is suspended, or has to be isolated.
+    find_dummy() {
+      local name=${1%/*}/shard_${1##*/}
+      [[ -s $name.initializing || -e $name.suspended ]] || return 0
+      read_states "$1"
+      if [[ $state != ManualRecovery ]]; then rm -f "$name.suspended"; fi
+      if [[ $state = ManualRecovery ]] || [[ $state = Active && -n $twins && -s $name.initializing ]]; then
+        dummies+=("$1")
+      fi
+    }
+    longest_wait=300
+    # A server with TLS closes the connection, and counts as ready.
+    is_ready() {
+      # shellcheck disable=SC2016
+      timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/6333" || exit 1
+        printf "GET /readyz HTTP/1.0\r\n\r\n" >&3
+        read -r _ status _ <&3
+        [ "$status" != 503 ]' "$1" 2>/dev/null
+    }
+    # ask_verdicts sets a verdict for each of the dummies, and why to wait. A twin that is not ready may be Dead, and would
+    # ask this peer for the shard.
+    ask_verdicts() {
+      local replica twin host
+      verdicts=() why=''
+      for replica in "${dummies[@]}"; do
+        read_states "$replica"
+        if ! has_active_twin; then
+          verdicts+=(last)
+          continue
+        fi
+        verdicts+=(dead)
+        for twin in ${twins//[^0-9]/ }; do
+          host=$(sed -En "s|.*\"$twin\":\"https?://([^:\"]*).*|\1|p" storage/raft_state.json)
+          if [ -z "$why" ] && ! is_ready "$host"; then why="$host has a twin of $replica, and is not ready"; fi
+        done
+      done
+    }
+    # await_verdicts has a deadline, because the other peers may need this one for a majority, or wait for it themselves.
+    await_verdicts() {
+      local deadline=$((EPOCHSECONDS + longest_wait)) why said=''
+      while ask_verdicts; [[ -n $why && $EPOCHSECONDS -lt $deadline && ! -e /qdrant/init/start-now ]]; do
+        if [ "$why" != "$said" ]; then
+          say "waiting for at most $((deadline - EPOCHSECONDS)) s with a damaged replica: $why." \
+            "To start now: kubectl exec ${POD_NAME:-POD} -c qdrant -- touch init/start-now"
+        fi
+        said=$why
+        sleep 1
+      done
+    }
+    # isolate carries out a verdict. With last, no twin can have newer writes, so a repaired replica is Active again.
+    isolate() {
+      local replica=$1 verdict=$2 name=${1%/*}/shard_${1##*/} next=ManualRecovery
+      read_states "$replica"
+      if [[ $verdict = last && ! -e $name.initializing ]]; then
+        next=Active
+      else
+        [ -e "$name.initializing" ] || unload "$replica" 'it may have missed writes'
+        forget_transfers "$replica"
+      fi
+      if [ "$verdict" = dead ]; then next=Dead; fi
+      set_state "$replica" "$next"
+      rm -f "$name.suspended"
+      say "$replica starts as $next on this peer. See $page"
+    }
+    isolate_dummies() {
+      local i verdicts
+      dummies=()
+      each_replica find_dummy
+      [ "${#dummies[@]}" -gt 0 ] || return 0
+      await_verdicts
+      for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
+    }
+    isolate_dummies
+    exec ./qdrant "${arguments[@]}" "$@"
