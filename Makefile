@@ -258,6 +258,7 @@ ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./test
   ./tests/backup:TestARefusedWriteIsNotReplayed \
   ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
   ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
+  ./tests/internal/ledger:TestSingleDroppedWritesAreNamed \
   ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \
   ./tests/internal/ledger:TestAReplicaThatMissedWritesIsReported ./tests/internal/ledger:TestNothingIsLostWhenOneOfTwoReplicasIsKilled
 # $(call essential,1) are their packages, and $(call essential,2) their names.

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -13,6 +14,7 @@ func TestCore(t *testing.T) {
 	c := requireCluster(t)
 	const zones, setting = "rebalance: {readNodeZones: true}", "performance: {maxSearchThreads: 2}"
 	d := installShepherd(t, c, zones)
+	d.longestOutage = 18 * time.Second
 	require.NoError(t, c.HideZone(t.Context(), d.namespace, d.Pods(t)[0].Name)) // and its node is asked
 
 	t.Run("vector_workload", func(t *testing.T) { testVectors(t, d) })

@@ -49,6 +49,8 @@ type deployment struct {
 	shepherd bool
 	// idleOptimizers keeps the ledgers' collections below the indexing threshold.
 	idleOptimizers bool
+	// longestOutage bounds the outage of a ledger's writes, and that of its searches, in each scene. 0 is no bound.
+	longestOutage time.Duration
 	// grpc are addresses of this machine's that lead to any ready pod.
 	grpc []string
 	// blockTargets are URLs that lead to any ready pod. With them, the ledgers also send large updates.

@@ -47,6 +47,9 @@ func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disru
 	return d.beginLedgerIn(t, ledger.Config{Collection: name}, factor)
 }
 
+// quietRate is a fifth of the ledger's rate. The stream follows it.
+const quietRate = 1
+
 // beginSlowLedger is beginLedgerOf at a fifth of its rates, for a pod that stays away for minutes, or for releases that
 // restart side by side. The source of a WAL delta blocks writes until the receiver has applied the last 10,000
 // operations, so the stall grows with the missed writes. At the full rates, only a fast host keeps it within the
@@ -55,21 +58,31 @@ func (d *deployment) beginSlowLedger(t *testing.T, factor, consistency int) *dis
 	t.Helper()
 	config := ledger.Config{Collection: d.createLedgerCollection(t, factor, consistency)}
 	if !full() {
-		config.Rate = 2
+		config.Rate = quietRate
 		config.BlockRate = 0.2
 	}
 	return d.beginLedgerIn(t, config, factor)
+}
+
+// ledgerCollection is ledger.Collection with a light graph. The stream lets the collection grow, and each index build
+// with it. The writers' first points still reach the threshold.
+func ledgerCollection(name string, shards uint32, factor, consistency int) *client.CreateCollection {
+	request := ledger.Collection(name, shards, uint32(factor), uint32(consistency))
+	if !full() {
+		request.OptimizersConfig.IndexingThreshold = new(uint64(4))
+		request.HnswConfig = &client.HnswConfigDiff{M: new(uint64(8)), EfConstruct: new(uint64(32))}
+	}
+	return request
 }
 
 // createLedgerCollection creates the collection of a test's ledger, and returns its name.
 func (d *deployment) createLedgerCollection(t *testing.T, factor, consistency int) string {
 	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
-	request := ledger.Collection(name, ledgerShards(factor), uint32(factor), uint32(consistency))
+	request := ledgerCollection(name, ledgerShards(factor), factor, consistency)
 	if len(d.blockTargets) > 0 && !full() {
 		// Otherwise each large update starts an index build in every replica, which takes up to a whole core.
 		request.OptimizersConfig.IndexingThreshold = new(uint64(16))
-		request.HnswConfig = &client.HnswConfigDiff{M: new(uint64(8)), EfConstruct: new(uint64(32))}
 	}
 	// See TestUpgrades for what a restart of Qdrant 1.18 can lose.
 	if d.idleOptimizers || strings.Contains(images.Qdrant(), ":v1.18.") {
@@ -85,11 +98,25 @@ func (d *deployment) beginLedgerIn(t *testing.T, config ledger.Config, factor in
 	t.Helper()
 	config.Targets, config.APIKey, config.TLS = d.grpc, d.keys["api-key"], d.tls
 	config.BlockTargets = d.blockTargets
+	return d.startLedger(t, config, factor)
+}
+
+// loseVariable asks for an acknowledged write to be taken away in each scene, while the ledger goes on. Every suite must then fail.
+const loseVariable = "E2E_LOSE_WRITE"
+
+// startLedger is beginLedgerIn with the targets and the key of the configuration.
+func (d *deployment) startLedger(t *testing.T, config ledger.Config, factor int) *disruption {
+	t.Helper()
 	l, err := ledger.Start(t.Context(), config)
 	require.NoError(t, err)
 	t.Cleanup(func() { l.Stop() })
 	x := &disruption{Ledger: l, d: d, collection: config.Collection, factor: factor, begin: time.Now()}
 	x.requireWrites(t, "before")
+	if os.Getenv(loseVariable) != "" {
+		id, err := x.Lose(t.Context())
+		require.NoError(t, err)
+		t.Logf("%s has taken away the write of id %d", loseVariable, id)
+	}
 	return x
 }
 
@@ -156,9 +183,6 @@ func (d *deployment) awaitCompared(t *testing.T) {
 // judge holds what every peer has against the record of the ledger, which it stops, and fails the test where a write is lost.
 func (x *disruption) judge(t *testing.T) ledger.Verdict {
 	t.Helper()
-	if os.Getenv(loseVariable) != "" {
-		require.NoError(t, x.Lose(t.Context()))
-	}
 	verdict := x.Judge(t.Context(), x.d.peers(t))
 	if !x.d.shepherd && len(verdict.Returned) > 0 {
 		t.Logf("LIMIT nothing repairs the server's own recoveries without shepherd: %s", verdict)
@@ -168,17 +192,14 @@ func (x *disruption) judge(t *testing.T) ledger.Verdict {
 	return verdict
 }
 
-// loseVariable asks for an acknowledged write to be taken away before each verdict. Every suite must then fail.
-const loseVariable = "E2E_LOSE_WRITE"
-
-// requireNothingLost ends a disruption of a release of size peers: all replicas are back, no acknowledged write is lost, and no more
-// requests failed after their retries than are tolerated, which is none unless a test says so.
+// requireNothingLost ends a disruption of a release of size peers: all replicas are back, no acknowledged write is lost, no more
+// requests failed after their retries than are tolerated, which is none unless a test says so, and the outage is within its bound.
 func (x *disruption) requireNothingLost(t *testing.T, size int) ledger.Report {
 	t.Helper()
 	x.requireWrites(t, "after")
 	x.awaitWhole(t, size)
 	verdict := x.judge(t)
-	require.NoError(t, verdict.Report.Within(ledger.Budget{Failed: x.tolerated}), verdict.Report.ErrorSample())
+	require.NoError(t, verdict.Report.Within(ledger.Budget{Failed: x.tolerated, Outage: x.d.longestOutage}), verdict.Report.ErrorSample())
 	t.Logf("LEDGER %s: %s", t.Name(), verdict.Report)
 	dropCollection(t, x.d.connect(t, x.d.keys["api-key"]), x.collection)
 	return verdict.Report

@@ -116,22 +116,18 @@ func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev
 	t.Helper()
 	pods, name := d.Pods(t), strings.ReplaceAll(filepath.Base(t.Name()), "_", "-")
 	db := d.connect(t, d.keys["api-key"])
-	createCollection(t, db, ledger.Collection(name, 6, 2, 1))
+	createCollection(t, db, ledgerCollection(name, 6, 2, 1))
 	d.awaitActive(t, name, 2)
 	through := func(ordinal int) *disruption {
 		only := map[string]string{"statefulset.kubernetes.io/pod-name": pods[ordinal].Name}
 		targets, err := d.cluster.Expose(t.Context(), d.namespace, fmt.Sprint(name, ordinal), only, false, 6334)
 		require.NoError(t, err)
-		l, err := ledger.Start(t.Context(), ledger.Config{
+		return d.startLedger(t, ledger.Config{
 			Targets: targets[6334], APIKey: d.keys["api-key"], Collection: name, Range: uint64(ordinal),
-			Writers: 12, Rate: 2, PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: time.Second,
-		})
-		require.NoError(t, err)
-		t.Cleanup(func() { l.Stop() })
-		return &disruption{Ledger: l, d: d, collection: name, factor: 2}
+			Writers: 12, Rate: 1, PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: time.Second,
+		}, 2)
 	}
 	majority, alone, lastRead := through(0), through(1), d.readLocally(t, 1)
-	alone.requireWrites(t, "before")
 
 	rules := func(verb string) {
 		const both = "iptables --wait %[1]s FORWARD -p tcp -s %[2]s -d %[3]s -j %[4]s && iptables --wait %[1]s FORWARD -p tcp -s %[3]s -d %[2]s -j %[4]s"
@@ -144,7 +140,7 @@ func (d *deployment) partition(t *testing.T, target string, meanwhile func(corev
 	meanwhile(pods[1])
 	<-time.After(time.Until(cut.Add(50 * time.Second)))
 	majority.requireWrites(t, "during")
-	// Later writes would hide the lost ones.
+	// The writers would overwrite their lost writes.
 	report, stale := alone.Stop(), lastRead().Sub(cut)
 	restore()
 	restored := time.Now()

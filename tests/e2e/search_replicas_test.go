@@ -51,7 +51,7 @@ autoscaling:
 	data := wordvectors.Clustered(3000, 16)
 	_, err := workload.Load(t.Context(), db, name, data.Base)
 	require.NoError(t, err)
-	x := d.beginLedgerIn(t, ledger.Config{Collection: name, Rate: 2}, 2)
+	x := d.beginLedgerIn(t, ledger.Config{Collection: name, Rate: quietRate}, 2)
 
 	step(t, "searches add a pod, and every pod answers them", func() {
 		stop := keepSearching(t, db, name, data.Queries.Vectors[:50])

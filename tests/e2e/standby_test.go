@@ -69,7 +69,7 @@ func TestStandby(t *testing.T) {
 	requireImages(t, c, images.Nginx, images.Shepherd)
 	r := installRegions(t, c)
 	home, ctx := r.primary, t.Context()
-	request := ledger.Collection("ledger", 2, 2, 1)
+	request := ledgerCollection("ledger", 2, 2, 1)
 	// With the ledger's own threshold, the optimizers never rest, and no time for the deletes is known.
 	request.OptimizersConfig.IndexingThreshold = new(uint64(8))
 	createCollection(t, home.connect(t, home.keys["api-key"]), request)
@@ -84,12 +84,8 @@ func TestStandby(t *testing.T) {
 	ranges := uint64(0)
 	load := func(targets ...string) *disruption {
 		ranges++
-		l, err := ledger.Start(ctx, ledger.Config{Targets: targets, APIKey: token, TLS: home.tls, Collection: "ledger", Range: ranges, Writers: 2, Readers: 1, Rate: 5})
-		require.NoError(t, err)
-		t.Cleanup(func() { l.Stop() })
-		x := &disruption{Ledger: l}
-		x.requireWrites(t, "before")
-		return x
+		config := ledger.Config{Targets: targets, APIKey: token, TLS: home.tls, Collection: "ledger", Range: ranges, Writers: 2, Readers: 1, Rate: 2.5}
+		return home.startLedger(t, config, 2)
 	}
 	// The clients try both regions, so they write wherever a proxy lets them.
 	switchUnderLoad := func() {

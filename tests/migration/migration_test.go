@@ -81,7 +81,9 @@ func TestASingleServerMovesIntoProduction(t *testing.T) {
 
 func (m move) beginLedger(collection string) *ledger.Ledger {
 	require.NoError(m, m.from.Raw().CreateCollection(m.Context(), ledger.Collection(collection, 1, 1, 1)))
-	l, err := ledger.Start(m.Context(), ledger.Config{Targets: []string{m.source.GRPC()}, APIKey: fullKey, Collection: collection})
+	// The stream adds its points at the end, and a run with pages of two points has to overtake it.
+	config := ledger.Config{Targets: []string{m.source.GRPC()}, APIKey: fullKey, Collection: collection, StreamWrites: 5}
+	l, err := ledger.Start(m.Context(), config)
 	require.NoError(m, err)
 	m.Cleanup(func() { l.Stop() })
 	return l

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // One writer changes a block of points with each request. The server applies such an update in groups of 32 ids, and the
@@ -61,8 +59,8 @@ func (o blockOperation) setsPayload() bool {
 // fieldOf names the field that a payload update sets. Each has its own, so that no later update hides a lost one.
 func fieldOf(seq uint64) string { return fmt.Sprint("u", seq) }
 
-// firstBlock returns the lowest id of all blocks, which is above those of the other writers.
-func (c Config) firstBlock() uint64 { return c.first() + uint64(c.Writers)*idsOfWriter }
+// firstBlock returns the lowest id of all blocks, which is above those of the other writers and of the stream.
+func (c Config) firstBlock() uint64 { return c.firstOfStream() + idsOfWriter }
 
 // idsOfBlock returns the highest id first: a receiver lacks that one longest.
 func idsOfBlock(block uint64) []uint64 {
@@ -98,13 +96,13 @@ func (c Config) blockValue(id uint64, payload map[string]json.RawMessage, vector
 
 func newBlockWriter(config Config, started time.Time) *writer {
 	config.IDs = liveBlocks
-	return newWriter(config.Writers, config, started)
+	return newWriter(config.Writers+1, config, started)
 }
 
 // writeBlock sends the next write of the writer's next block.
 func (l *Ledger) writeBlock(ctx context.Context, w *writer) {
 	block, seq := w.next()
-	result := l.retry(ctx, w.stream, w.turn, func(ctx context.Context, client *qdrant.Client) error {
+	result := l.retry(ctx, w.tally, w.turn, func(ctx context.Context, client *qdrant.Client) error {
 		return l.sendBlock(ctx, client, block, seq)
 	})
 	w.record(Write{ID: block, Seq: seq, Outcome: result.outcome}, result.unresolved || seq == blockWrites)
@@ -177,20 +175,6 @@ var restClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true
 
 // sendREST sends an update of points to any of the REST targets.
 func (l *Ledger) sendREST(ctx context.Context, method, route string, request clusterapi.Object) error {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	target := l.config.BlockTargets[rand.IntN(len(l.config.BlockTargets))]
-	url := fmt.Sprintf("%s/collections/%s/points/%s?wait=true", target, l.config.Collection, route)
-	answer, err := resttest.Send(ctx, restClient, *l.apiKey.Load(), method, url, bytes.NewReader(body), "Content-Type", "application/json")
-	if err != nil {
-		return err
-	}
-	var decoded struct{ Result struct{ Status string } }
-	_ = json.Unmarshal([]byte(answer.Text), &decoded) // an answer without a status is refused below
-	if status := decoded.Result.Status; status != "completed" && status != "acknowledged" {
-		return fmt.Errorf("%s %s was answered with %d %s", method, route, answer.StatusCode, answer.Text)
-	}
-	return nil
+	rest := REST{URLs: l.config.BlockTargets, APIKey: *l.apiKey.Load(), Client: restClient}
+	return rest.update(ctx, rand.IntN(len(rest.URLs)), method, l.config.Collection+"/points/"+route, request)
 }

@@ -2,6 +2,7 @@ package ledger_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -233,16 +234,18 @@ func connect(t testing.TB, to *qdrantprocess.Server) *qdrant.Client {
 }
 
 // TestALostWriteIsReported: Given replicas that are all well; When a single acknowledged write is taken away behind
-// the ledger's back; Then the verdict names it. E2E_LOSE_WRITE=1 does the same in the end-to-end suites, to see them
-// fail.
+// the ledger's back, and the writes go on; Then the verdict names it. E2E_LOSE_WRITE=1 does the same in the end-to-end
+// suites, to see them fail.
 func TestALostWriteIsReported(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
 	c := cluster(t, ctx, 2)
 	l := keep(t, ctx, c)
-	require.NoError(t, l.Lose(ctx))
+	id, err := l.Lose(ctx)
+	require.NoError(t, err)
+	require.NoError(t, l.AwaitWrites(ctx, 100))
 	verdict := l.Judge(ctx, peers(c.Servers...))
 	assert.False(t, verdict.OK())
-	assert.Len(t, verdict.Lost, 1)
+	assert.Equal(t, []string{fmt.Sprintf("id %d: 1 was acknowledged, no replica has it", id)}, verdict.Lost)
 }

@@ -36,19 +36,21 @@ func (l *Ledger) Judge(ctx context.Context, peers []Peer) Verdict {
 // was acknowledged before the first time, and none that was sent after the second.
 func (l *Ledger) JudgeRestored(ctx context.Context, peers []Peer, started, ended time.Time) Verdict {
 	report := l.Stop()
-	var writes []Write
+	record := slices.Clone(l.stream.record)
 	for _, w := range l.writers {
-		for i, write := range w.writes {
-			if w.ended[i].After(started) {
-				write.Outcome = Unknown
-			}
-			switch {
-			case w.sent[i].After(ended):
-			case write.ID >= l.config.firstBlock():
-				writes = append(writes, writesOfPoints(write)...)
-			default:
-				writes = append(writes, write)
-			}
+		record = append(record, w.writes...)
+	}
+	var writes []Write
+	for _, write := range record {
+		if write.ended.After(started) {
+			write.Outcome = Unknown
+		}
+		switch {
+		case write.sent.After(ended):
+		case write.ID >= l.config.firstBlock():
+			writes = append(writes, writesOfPoints(write.Write)...)
+		default:
+			writes = append(writes, write.Write)
 		}
 	}
 	deadline := time.Now().Add(l.config.Settle)
@@ -153,6 +155,9 @@ func (l *Ledger) valueOf(point clusterapi.Point) (Value, error) {
 	}
 	if point.ID.Num >= l.config.firstBlock() {
 		return l.config.blockValue(point.ID.Num, point.Payload, vector), nil
+	}
+	if point.ID.Num >= l.config.firstOfStream() {
+		return l.config.streamValue(point.ID.Num, point.Payload, vector), nil
 	}
 	return Value{Seq: seq, Torn: !sameVector(vector, l.config.vectorAt(point.ID.Num, seq))}, nil
 }

@@ -1,7 +1,13 @@
-// Package ledger checks every disruptive test for lost writes. Writers upsert points whose payload is a sequence
-// number, change that payload and delete them, with wait=true, and record what was acknowledged. Readers query all the
-// time. At the end the ledger reads every replica of every peer and compares it with the record: no acknowledged write
-// may be lost, no deleted point may be back, no value may exist that was never sent, and the replicas must agree.
+// Package ledger checks every disruptive test for lost writes, and measures its outage. It has two kinds of clients,
+// which write with wait=true and record what was acknowledged:
+//
+//   - Writers upsert points whose payload is a sequence number, change that payload and delete them, and readers query
+//     all the time. Both wait for each request and retry it. The writers return to their ids, which tests the order of
+//     writes, but overwrites most lost ones.
+//   - The stream sends at a steady rate, and does not retry. None of its writes hides another one.
+//
+// At the end the ledger reads every replica of every peer and compares it with the record: no acknowledged write may be
+// lost, no deleted point may be back, no value may exist that was never sent, and the replicas must agree.
 //
 // Start needs a collection made by Collection and leaves its points there. The ledger uses separate connections until
 // Stop or Judge.
@@ -43,9 +49,14 @@ const sequenceField = "seq"
 
 // Config configures where to write and how much. Zero values mean the defaults.
 type Config struct {
-	// Targets are the gRPC addresses, host:port, that requests go to in turn. A request that fails is retried at the
-	// next one.
+	// Targets are the gRPC addresses, host:port, that requests go to in turn. A writer or reader retries a request at
+	// the next one. Without targets, only the stream runs.
 	Targets []string
+	// Stream carries the requests of the stream. nil means the connections to Targets.
+	Stream Transport
+	// StreamWrites and StreamSearches are the stream's requests a second. By default, they are as many as those of all
+	// writers, and of all readers.
+	StreamWrites, StreamSearches float64
 	// BlockTargets are URLs of the REST API, without TLS. With them, another writer updates 500 points with each request,
 	// BlockRate times a second. Without shepherd's repairs, a transfer can make the verdict bad then.
 	BlockTargets []string
@@ -65,10 +76,10 @@ type Config struct {
 	// UpsertsOnly leaves out deletes and changes of payloads.
 	UpsertsOnly bool
 	// Rate is the number of requests a second of each writer and each reader.
-	Rate float64 // 10
-	// RetryFor is how long a request is retried before it counts as failed.
+	Rate float64 // 5
+	// RetryFor is how long a writer or reader retries a request before it counts as failed.
 	RetryFor time.Duration // 30s
-	// PerTry limits one attempt.
+	// PerTry limits one of their attempts.
 	PerTry time.Duration // 5s
 	// Settle is how long Judge reads again after a bad verdict: a replica may lag for a moment, but a lost write
 	// stays lost.
@@ -80,7 +91,9 @@ func (c Config) withDefaults() Config {
 	c.Writers = cmp.Or(c.Writers, 4)
 	c.Readers = cmp.Or(c.Readers, 2)
 	c.IDs = cmp.Or(c.IDs, 64)
-	c.Rate = cmp.Or(c.Rate, 10)
+	c.Rate = cmp.Or(c.Rate, 5)
+	c.StreamWrites = cmp.Or(c.StreamWrites, float64(c.Writers)*c.Rate)
+	c.StreamSearches = cmp.Or(c.StreamSearches, float64(c.Readers)*c.Rate)
 	c.BlockRate = cmp.Or(c.BlockRate, 1)
 	c.RetryFor = cmp.Or(c.RetryFor, 30*time.Second)
 	c.PerTry = cmp.Or(c.PerTry, 5*time.Second)
@@ -106,7 +119,7 @@ func Collection(name string, shards, replicationFactor, writeConsistency uint32)
 	}
 }
 
-// Ledger is a running set of writers and readers and their record.
+// Ledger is a running set of clients and their record.
 type Ledger struct {
 	config  Config
 	apiKey  atomic.Pointer[string]
@@ -120,30 +133,31 @@ type Ledger struct {
 	mu     sync.Mutex
 	acked  []acknowledged // one for each id that has been acknowledged, until its delete is sent
 	index  map[uint64]int // id to its place in acked
-	errors map[string]int
+	errors errorSample
 	stale  int
 
 	writers []*writer
-	readers []*stream
+	readers []*tally
+	stream  *steadyStream
 	report  Report
 }
 
 type acknowledged struct{ id, seq uint64 }
 
-// Start connects to every target and starts the writers and readers. They run
+// Start connects to every target and starts the clients. They run
 // until Stop or Judge is called, or until ctx ends, which abandons the attempts
 // that are under way.
 func Start(ctx context.Context, config Config) (*Ledger, error) {
 	config = config.withDefaults()
-	if len(config.Targets) == 0 {
-		return nil, errors.New("starting the ledger: no targets")
+	if len(config.Targets) == 0 && config.Stream == nil {
+		return nil, errors.New("starting the ledger: no targets; set Targets or Stream")
 	}
 	l := &Ledger{
 		config:  config,
 		started: time.Now(),
 		stop:    make(chan struct{}),
 		index:   map[uint64]int{},
-		errors:  map[string]int{},
+		errors:  errorSample{},
 	}
 	l.apiKey.Store(&config.APIKey)
 	for _, target := range config.Targets {
@@ -154,6 +168,19 @@ func Start(ctx context.Context, config Config) (*Ledger, error) {
 		}
 		l.targets = append(l.targets, client)
 	}
+	if config.Stream == nil {
+		l.config.Stream = GRPC(l.targets)
+	}
+	l.stream = newSteadyStream(l.config)
+	l.workers.Go(func() { l.stream.run(ctx, l.stop) })
+	if len(l.targets) > 0 {
+		l.startWritersAndReaders(ctx)
+	}
+	return l, nil
+}
+
+func (l *Ledger) startWritersAndReaders(ctx context.Context) {
+	config := l.config
 	for n := range config.Writers {
 		w := newWriter(n, config, l.started)
 		l.writers = append(l.writers, w)
@@ -165,14 +192,13 @@ func Start(ctx context.Context, config Config) (*Ledger, error) {
 		l.workers.Go(func() { l.paced(ctx, config.BlockRate, func() { l.writeBlock(ctx, w) }) })
 	}
 	for n := range config.Readers {
-		s := newStream(l.started)
+		s := newTally(l.started)
 		l.readers = append(l.readers, s)
 		l.workers.Go(func() {
 			turn := n
 			l.paced(ctx, config.Rate, func() { l.read(ctx, s, turn); turn++ })
 		})
 	}
-	return l, nil
 }
 
 // connect opens a connection to one target. grpc waits up to two minutes before
@@ -214,7 +240,7 @@ func (l *Ledger) withAPIKey(
 	return invoke(ctx, method, request, reply, connection, options...)
 }
 
-// UseAPIKey sets the key of all attempts from now on.
+// UseAPIKey sets the key of all attempts from now on. A Config.Stream keeps its own.
 func (l *Ledger) UseAPIKey(key string) { l.apiKey.Store(&key) }
 
 // paced calls act so many times a second until the ledger is stopped. An act
@@ -241,8 +267,8 @@ func (l *Ledger) write(ctx context.Context, w *writer) {
 	if deletes {
 		l.withdraw(id)
 	}
-	result := l.retry(ctx, w.stream, w.number+w.turn, func(ctx context.Context, client *qdrant.Client) error {
-		return l.config.send(ctx, client, id, seq)
+	result := l.retry(ctx, w.tally, w.number+w.turn, func(ctx context.Context, client *qdrant.Client) error {
+		return l.config.writeOf(id, seq).send(ctx, client, l.config.Collection)
 	})
 	w.record(Write{ID: id, Seq: seq, Outcome: result.outcome, Deletes: deletes}, result.unresolved)
 	if result.outcome == Acknowledged && !deletes {
@@ -251,7 +277,7 @@ func (l *Ledger) write(ctx context.Context, w *writer) {
 }
 
 // read asks for a point that was acknowledged: by its id and by its vector in turn.
-func (l *Ledger) read(ctx context.Context, s *stream, turn int) {
+func (l *Ledger) read(ctx context.Context, s *tally, turn int) {
 	want, any := l.someAcknowledged()
 	if !any {
 		return
@@ -270,7 +296,7 @@ func (l *Ledger) read(ctx context.Context, s *stream, turn int) {
 		found, err := client.Query(ctx, &qdrant.QueryPoints{
 			CollectionName: l.config.Collection,
 			Query:          qdrant.NewQueryDense(vectorOf(want.id, want.seq, l.config.Dim)),
-			Limit:          qdrant.PtrOf(uint64(3)),
+			Limit:          new(searchLimit),
 		})
 		fresh = len(found) > 0
 		return err
@@ -325,7 +351,7 @@ type result struct {
 // retry tries a request at one target after the other, with growing pauses,
 // until it succeeds or its time is over. A stop of the ledger does not cut it
 // short: a request that would have succeeded must not count as failed.
-func (l *Ledger) retry(ctx context.Context, s *stream, first int, attempt func(context.Context, *qdrant.Client) error) result {
+func (l *Ledger) retry(ctx context.Context, s *tally, first int, attempt func(context.Context, *qdrant.Client) error) result {
 	outcome := result{outcome: Refused}
 	deadline := time.Now().Add(l.config.RetryFor)
 	pause := 50 * time.Millisecond
@@ -386,39 +412,36 @@ func errorOf(err error) error {
 	return err
 }
 
-// note keeps a sample of what went wrong, for the report.
 func (l *Ledger) note(err error) {
-	const keep, length = 20, 240
-	text := err.Error()
-	if len(text) > length {
-		text = text[:length] + "…"
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, known := l.errors[text]; known || len(l.errors) < keep {
-		l.errors[text]++
-	}
+	l.errors.add(err)
 }
 
 // AwaitWrites returns once n more writes have been acknowledged, so a test knows that there are writes to disrupt,
-// and that the service works again.
+// and that the service works again. At least half of them are the writers', if there are any: a writer waits while one
+// shard is unavailable, and the stream goes on with the others.
 func (l *Ledger) AwaitWrites(ctx context.Context, n int) error {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
-	begin := l.acknowledgedSoFar()
+	writersBefore, streamBefore := l.acknowledgedOfWriters(), l.stream.acknowledged.Load()
 	for {
-		if l.acknowledgedSoFar() >= begin+int64(n) {
+		counted := l.stream.acknowledged.Load() - streamBefore
+		if len(l.writers) > 0 {
+			counted = min(counted, int64(n/2)) + l.acknowledgedOfWriters() - writersBefore
+		}
+		if counted >= int64(n) {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waiting for %d acknowledged writes: %d so far: %w", n, l.acknowledgedSoFar()-begin, ctx.Err())
+			return fmt.Errorf("waiting for %d acknowledged writes: %d so far: %w", n, counted, ctx.Err())
 		case <-ticker.C:
 		}
 	}
 }
 
-func (l *Ledger) acknowledgedSoFar() int64 {
+func (l *Ledger) acknowledgedOfWriters() int64 {
 	var sum int64
 	for _, w := range l.writers {
 		sum += w.succeeded.Load()
@@ -426,7 +449,7 @@ func (l *Ledger) acknowledgedSoFar() int64 {
 	return sum
 }
 
-// Stop ends the writers and readers, after the running requests were acknowledged or given up, and returns the
+// Stop ends the clients, after the running requests were acknowledged or given up, and returns the
 // figures.
 func (l *Ledger) Stop() Report {
 	l.stopOnce.Do(func() {

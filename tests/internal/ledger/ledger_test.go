@@ -123,10 +123,11 @@ func (s *store) api(number, n int) http.Handler {
 				break
 			}
 			point := s.replicas[number][id]
-			points = append(points, map[string]any{
-				"id": id, "payload": map[string]any{"seq": point.GetPayload()[sequenceField].GetIntegerValue()},
-				"vector": point.GetVectors().GetVector().GetDense().GetData(),
-			})
+			payload := map[string]any{sequenceField: point.GetPayload()[sequenceField].GetIntegerValue()}
+			if point.GetPayload()[updatedField] != nil {
+				payload[updatedField] = true
+			}
+			points = append(points, map[string]any{"id": id, "payload": payload, "vector": point.GetVectors().GetVector().GetDense().GetData()})
 		}
 		answer(w, map[string]any{"points": points, "next_page_offset": next})
 	}
@@ -152,9 +153,12 @@ func (s *store) api(number, n int) http.Handler {
 func quick(targets []string) Config {
 	return Config{
 		Targets: targets, Collection: "book", Writers: 2, Readers: 2, IDs: 8, Rate: 200, UpsertsOnly: true,
-		RetryFor: time.Minute, PerTry: time.Minute, Settle: time.Millisecond,
+		StreamWrites: 20, StreamSearches: 20, RetryFor: time.Minute, PerTry: time.Minute, Settle: time.Millisecond,
 	}
 }
+
+// idsOfWriters leaves out the points of the stream, each of whose writes is an insert with the configuration quick.
+func idsOfWriters(report Report) int { return report.IDs - report.StreamWrites.Succeeded }
 
 func start(t *testing.T, config Config) *Ledger {
 	t.Helper()
@@ -181,7 +185,7 @@ func TestAQuietRunIsWithoutFault(t *testing.T) {
 
 	verdict.RequireNoLostWrites(t)
 	assert.Equal(t, 3, verdict.Replicas)
-	assert.Equal(t, 16, verdict.Report.IDs)
+	assert.Equal(t, 16, idsOfWriters(verdict.Report))
 	assert.Zero(t, verdict.Report.Writes.RawFailures)
 	assert.Zero(t, verdict.Report.Stale)
 	require.NoError(t, verdict.Report.Within(Budget{}))
@@ -251,7 +255,7 @@ func TestFailuresAreCountedRawAndAfterRetries(t *testing.T) {
 	config := quick(targets)
 	config.Writers, config.IDs, config.RetryFor = 1, 2, 5*time.Second
 	l := start(t, config)
-	require.NoError(t, l.AwaitWrites(t.Context(), 20))
+	awaitEachWriter(t, l, 20)
 
 	verdict := l.Judge(t.Context(), peers)
 
@@ -275,7 +279,7 @@ func TestRequestsGoOnWhenATargetIsAway(t *testing.T) {
 	require.True(t, verdict.OK(), verdict)
 	assert.Positive(t, verdict.Report.Writes.RawFailures)
 	assert.Zero(t, verdict.Report.Writes.Failed)
-	assert.Equal(t, 16, verdict.Report.IDs, "a refused connection leaves no id open")
+	assert.Equal(t, 16, idsOfWriters(verdict.Report), "a refused connection leaves no id open")
 }
 
 func TestTheKeyCanBeChangedOnTheRun(t *testing.T) {
@@ -309,8 +313,10 @@ func TestWaitingForWritesThatNeverComeEnds(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	s := &store{interfere: func(int, uint64, uint64, string) (bool, error) {
-		cancel() // the wait ends once a write has been tried
+	s := &store{interfere: func(_ int, id, _ uint64, _ string) (bool, error) {
+		if id == firstID {
+			cancel() // the wait ends once a writer has tried
+		}
 		return false, status.Error(codes.Unavailable, "shutting down")
 	}}
 	targets, _ := s.start(t, 1)
@@ -326,6 +332,30 @@ func TestWaitingForWritesThatNeverComeEnds(t *testing.T) {
 	assert.Positive(t, report.Writes.Failed)
 	assert.Equal(t, report.Writes.Failed, report.Writes.Unknown)
 	require.Error(t, report.Within(Budget{Failed: 1000}))
+}
+
+func TestTheStreamAloneDoesNotShowThatTheServiceWorks(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	ofStream := 0
+	s := &store{interfere: func(_ int, id, _ uint64, _ string) (bool, error) {
+		if id < quick(nil).firstOfStream() {
+			return false, status.Error(codes.Unavailable, "the writers' shard has no active replica")
+		}
+		ofStream++
+		if ofStream == 10 {
+			cancel()
+		}
+		return false, nil
+	}}
+	targets, _ := s.start(t, 1)
+	config := quick(targets)
+	config.RetryFor = 100 * time.Millisecond
+	l := start(t, config)
+	defer l.Stop()
+
+	require.ErrorIs(t, l.AwaitWrites(ctx, 2), context.Canceled)
 }
 
 func TestBadTargets(t *testing.T) {

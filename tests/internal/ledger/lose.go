@@ -4,40 +4,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
-	"github.com/qdrant/go-client/qdrant"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
 
-// Lose stops the ledger and deletes a point whose last write was acknowledged, without recording it. A verdict after
-// that must be bad: this shows that a test can fail.
-func (l *Ledger) Lose(ctx context.Context) error {
-	l.Stop()
-	id, found := l.settled()
-	if !found {
-		return errors.New("losing a write: none was acknowledged")
-	}
-	client, err := l.connect(l.config.Targets[0])
-	if err != nil {
-		return fmt.Errorf("losing a write: %w", err)
-	}
-	defer client.Close() //nolint:errcheck // the request below was answered
-	_, err = client.Delete(ctx, &qdrant.DeletePoints{
-		CollectionName: l.config.Collection, Wait: qdrant.PtrOf(true), Points: qdrant.NewPointsSelector(qdrant.NewIDNum(id)),
+// Lose deletes a point whose insert was acknowledged, without recording it, and returns its id. The ledger must be
+// running, and goes on. Any later verdict must name that id: this shows that a test can fail.
+func (l *Ledger) Lose(ctx context.Context) (uint64, error) {
+	var id uint64
+	err := wait.Until(ctx, "an acknowledged insert to lose", wait.Options{Every: 20 * time.Millisecond}, func(context.Context) error {
+		l.stream.mu.Lock()
+		defer l.stream.mu.Unlock()
+		if len(l.stream.ids.unchanged) == 0 {
+			return errors.New("the stream has none")
+		}
+		id = l.stream.ids.takeOldest()
+		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("losing the write of id %d: %w", id, err)
+		return 0, err
 	}
-	return nil
-}
-
-// settled is an id whose last write was acknowledged.
-func (l *Ledger) settled() (uint64, bool) {
-	for _, w := range l.writers {
-		for id, h := range histories(w.writes) {
-			if !h.mayLack() && !h.open() {
-				return id, true
-			}
-		}
+	err = l.config.Stream.write(ctx, 0, l.config.Collection, pointWrite{operation: deletion, id: id})
+	if err != nil {
+		return 0, fmt.Errorf("losing the write of id %d: %w", id, err)
 	}
-	return 0, false
+	return id, nil
 }

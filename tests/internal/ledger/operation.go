@@ -33,18 +33,31 @@ func (c Config) vectorAt(id, seq uint64) []float32 {
 	return vectorOf(id, seq, c.Dim)
 }
 
-// send makes one attempt of a write.
-func (c Config) send(ctx context.Context, client *qdrant.Client, id, seq uint64) (err error) {
-	point, payload := qdrant.NewIDNum(id), map[string]*qdrant.Value{sequenceField: qdrant.NewValueInt(int64(seq))}
+// writeOf returns the write of a writer that gives an id this value.
+func (c Config) writeOf(id, seq uint64) pointWrite {
+	return pointWrite{operation: c.operationOf(id, seq), id: id, vector: c.vectorAt(id, seq), payload: map[string]any{sequenceField: int64(seq)}}
+}
+
+// pointWrite is a write of one point. Only an upsert sends the vector, and a deletion sends no payload.
+type pointWrite struct {
+	operation operation
+	id        uint64
+	vector    []float32
+	payload   map[string]any
+}
+
+// send makes one attempt over gRPC.
+func (w pointWrite) send(ctx context.Context, client *qdrant.Client, collection string) (err error) {
+	point, payload := qdrant.NewIDNum(w.id), qdrant.NewValueMap(w.payload)
 	var answer *qdrant.UpdateResult
-	switch c.operationOf(id, seq) {
+	switch w.operation {
 	case upsert:
-		points := []*qdrant.PointStruct{{Id: point, Vectors: qdrant.NewVectorsDense(c.vectorAt(id, seq)), Payload: payload}}
-		answer, err = client.Upsert(ctx, &qdrant.UpsertPoints{CollectionName: c.Collection, Wait: new(true), Points: points})
+		points := []*qdrant.PointStruct{{Id: point, Vectors: qdrant.NewVectorsDense(w.vector), Payload: payload}}
+		answer, err = client.Upsert(ctx, &qdrant.UpsertPoints{CollectionName: collection, Wait: new(true), Points: points})
 	case setPayload:
-		answer, err = client.SetPayload(ctx, &qdrant.SetPayloadPoints{CollectionName: c.Collection, Wait: new(true), PointsSelector: qdrant.NewPointsSelector(point), Payload: payload})
+		answer, err = client.SetPayload(ctx, &qdrant.SetPayloadPoints{CollectionName: collection, Wait: new(true), PointsSelector: qdrant.NewPointsSelector(point), Payload: payload})
 	case deletion:
-		answer, err = client.Delete(ctx, &qdrant.DeletePoints{CollectionName: c.Collection, Wait: new(true), Points: qdrant.NewPointsSelector(point)})
+		answer, err = client.Delete(ctx, &qdrant.DeletePoints{CollectionName: collection, Wait: new(true), Points: qdrant.NewPointsSelector(point)})
 	}
 	if err != nil {
 		return err

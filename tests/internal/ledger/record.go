@@ -25,22 +25,27 @@ type Write struct {
 	Deletes bool
 }
 
+// timedWrite has the times before the first attempt of a write, and after its last.
+type timedWrite struct {
+	Write
+	sent, ended time.Time
+}
+
 // writer owns the ids that it writes, so that the writes of an id have one order.
 type writer struct {
-	*stream
+	*tally
 	number int
 	turn   int
 	slots  []slot
 	fresh  uint64 // the next id nobody has used
-	writes []Write
-	// sent and ended have the times before the first attempt of each write, and after its last.
-	sent, ended []time.Time
+	writes []timedWrite
+	sent   time.Time // of the write that is under way
 }
 
 type slot struct{ id, seq uint64 }
 
 func newWriter(number int, config Config, started time.Time) *writer {
-	w := &writer{stream: newStream(started), number: number, fresh: config.first() + uint64(number)*idsOfWriter}
+	w := &writer{tally: newTally(started), number: number, fresh: config.first() + uint64(number)*idsOfWriter}
 	for range config.IDs {
 		w.slots = append(w.slots, w.freshSlot())
 	}
@@ -54,7 +59,7 @@ func (w *writer) freshSlot() slot {
 
 // next returns the id whose turn it is and the value to write.
 func (w *writer) next() (id, seq uint64) {
-	w.sent = append(w.sent, time.Now())
+	w.sent = time.Now()
 	s := w.slots[w.turn%len(w.slots)]
 	return s.id, s.seq + 1
 }
@@ -66,8 +71,7 @@ func (w *writer) next() (id, seq uint64) {
 // Neither is an id written after its delete, or after a write that failed: the
 // next one would build on it.
 func (w *writer) record(write Write, unresolved bool) {
-	w.writes = append(w.writes, write)
-	w.ended = append(w.ended, time.Now())
+	w.writes = append(w.writes, timedWrite{Write: write, sent: w.sent, ended: time.Now()})
 	place := w.turn % len(w.slots)
 	w.slots[place].seq = write.Seq
 	if unresolved || write.Deletes || write.Outcome != Acknowledged {
@@ -76,9 +80,9 @@ func (w *writer) record(write Write, unresolved bool) {
 	w.turn++
 }
 
-// stream counts the requests of one writer or reader. Only its goroutine
+// tally counts the requests of one writer or reader. Only its goroutine
 // changes it; succeeded is read by others.
-type stream struct {
+type tally struct {
 	started      time.Time
 	requests     int
 	succeeded    atomic.Int64
@@ -90,20 +94,20 @@ type stream struct {
 	longestGapAt time.Time
 }
 
-func newStream(started time.Time) *stream {
-	return &stream{started: started, lastSuccess: started}
+func newTally(started time.Time) *tally {
+	return &tally{started: started, lastSuccess: started}
 }
 
-func (s *stream) begin()      { s.requests++ }
-func (s *stream) rawFailure() { s.rawFailures++ }
+func (s *tally) begin()      { s.requests++ }
+func (s *tally) rawFailure() { s.rawFailures++ }
 
-func (s *stream) success(now time.Time) {
+func (s *tally) success(now time.Time) {
 	s.succeeded.Add(1)
 	s.gap(now)
 	s.lastSuccess = now
 }
 
-func (s *stream) failure(outcome Outcome) {
+func (s *tally) failure(outcome Outcome) {
 	s.failed++
 	if outcome == Unknown {
 		s.unknown++
@@ -112,7 +116,7 @@ func (s *stream) failure(outcome Outcome) {
 
 // gap measures the time since the last success. It is also called at the end,
 // so that an outage that never ended counts in full.
-func (s *stream) gap(now time.Time) {
+func (s *tally) gap(now time.Time) {
 	if gap := now.Sub(s.lastSuccess); gap > s.longestGap {
 		s.longestGap, s.longestGapAt = gap, s.lastSuccess
 	}

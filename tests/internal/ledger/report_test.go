@@ -28,12 +28,12 @@ func TestTheLongestGap(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			s := newStream(start)
+			s := newTally(start)
 			for _, ms := range test.successes {
 				s.success(at(ms))
 			}
 
-			f := figures([]*stream{s}, at(test.end))
+			f := figures([]*tally{s}, at(test.end))
 
 			assert.Equal(t, test.gap, f.LongestGap)
 			assert.Equal(t, test.from, f.LongestGapAt)
@@ -41,16 +41,16 @@ func TestTheLongestGap(t *testing.T) {
 	}
 }
 
-func TestTheGapIsThatOfTheStreamThatWaitedLongest(t *testing.T) {
+func TestTheGapIsThatOfTheClientThatWaitedLongest(t *testing.T) {
 	t.Parallel()
 	start := time.Now()
-	quick, slow := newStream(start), newStream(start)
+	quick, slow := newTally(start), newTally(start)
 	for ms := range 100 {
 		quick.success(start.Add(time.Duration(ms) * 10 * time.Millisecond))
 	}
 	slow.success(start.Add(900 * time.Millisecond))
 
-	assert.Equal(t, 900*time.Millisecond, figures([]*stream{quick, slow}, start.Add(time.Second)).LongestGap)
+	assert.Equal(t, 900*time.Millisecond, figures([]*tally{quick, slow}, start.Add(time.Second)).LongestGap)
 }
 
 func TestBudget(t *testing.T) {
@@ -66,14 +66,31 @@ func TestBudget(t *testing.T) {
 	require.ErrorContains(t, Report{Writes: Figures{Succeeded: 1}}.Within(Budget{}), "1 writes and 0 reads succeeded")
 }
 
+func TestTheFailuresOfTheStreamCountOnlyAsOutage(t *testing.T) {
+	t.Parallel()
+	report := Report{
+		StreamWrites:   StreamFigures{Succeeded: 10, Failed: 360, Outage: 18 * time.Second},
+		StreamSearches: StreamFigures{Succeeded: 10, Failed: 20, Outage: 2 * time.Second},
+	}
+	require.NoError(t, report.Within(Budget{}))
+	require.NoError(t, report.Within(Budget{Outage: 18 * time.Second}))
+	require.EqualError(t, report.Within(Budget{Outage: time.Second}),
+		"over budget: an outage of writes of 18s, 1s allowed; an outage of searches of 2s, 1s allowed")
+}
+
 func TestReportIsOneLine(t *testing.T) {
 	t.Parallel()
 	report := Report{
 		Writes: Figures{Succeeded: 120, RawFailures: 7, Failed: 2, Unknown: 1, LongestGap: 2345 * time.Millisecond, LongestGapAt: 10 * time.Second},
 		Reads:  Figures{Succeeded: 80, LongestGap: 81234 * time.Microsecond},
-		IDs:    64, Duration: 63456 * time.Millisecond, Stale: 3,
+
+		StreamWrites:   StreamFigures{Succeeded: 130, Failed: 41, Outage: 2050 * time.Millisecond, Longest: 5 * time.Second},
+		StreamSearches: StreamFigures{Succeeded: 90, Longest: 12 * time.Millisecond},
+
+		IDs: 64, Duration: 63456 * time.Millisecond, Stale: 3,
 	}
-	assert.Equal(t, "writes: 120 acknowledged, 7 raw failures, 2 failed after retries (1 unknown), longest gap 2.35s at +10s; "+
+	assert.Equal(t, "stream writes: 130 acknowledged, 2.05 s of outage, longest 5s; stream searches: 90 answered, 0.00 s of outage, longest 12ms; "+
+		"writes: 120 acknowledged, 7 raw failures, 2 failed after retries (1 unknown), longest gap 2.35s at +10s; "+
 		"reads: 80 answered, 0 raw failures, 0 failed after retries (0 unknown), longest gap 81ms at +0s; 64 ids, 1m3.46s; 3 stale reads", report.String())
 }
 
@@ -99,7 +116,7 @@ func TestAnUnresolvedIDIsNotWrittenAgain(t *testing.T) {
 		require.Equal(t, step.seq, seq, "turn %d", turn)
 		w.record(Write{ID: id, Seq: seq, Outcome: step.result.outcome}, step.result.unresolved)
 	}
-	assert.Equal(t, Write{ID: first + 1, Seq: 1, Outcome: Acknowledged}, w.writes[1])
+	assert.Equal(t, Write{ID: first + 1, Seq: 1, Outcome: Acknowledged}, w.writes[1].Write)
 }
 
 func TestVectorsTellWritesApart(t *testing.T) {

@@ -92,11 +92,11 @@ func (v Verdict) String() string {
 func (v Verdict) RequireNoLostWrites(t testing.TB) {
 	t.Helper()
 	t.Log("ledger:", v.Report)
-	if v.OK() && v.Report.Writes.Succeeded > 0 {
+	if v.OK() && v.Report.acknowledged() > 0 {
 		return
 	}
 	t.Log("failed attempts:\n" + v.Report.ErrorSample())
-	if v.Report.Writes.Succeeded == 0 {
+	if v.Report.acknowledged() == 0 {
 		t.Fatal("ledger: no write was acknowledged, so there is nothing to judge by: ", v)
 	}
 	t.Fatal("ledger: ", v)
