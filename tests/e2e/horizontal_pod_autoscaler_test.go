@@ -7,34 +7,53 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	client "github.com/qdrant/go-client/qdrant"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// testHorizontalPodAutoscaler turns autoscaling on over the values of the release. Under load it adds a pod, which gets its
-// share of the shards.
+// testHorizontalPodAutoscaler turns autoscaling on over the values of the release. Three pods stay three until searches make
+// it add a pod, which gets its share of the shards.
 func (d *deployment) testHorizontalPodAutoscaler(t *testing.T, values ...string) {
-	const autoscaling = `
+	// The request is 100m, so the percentage is also the target in millicores. Another request would restart the pods.
+	const target = 140
+	autoscaling := fmt.Sprintf(`
 autoscaling:
   enabled: true
   maxReplicas: 4
-  behavior: {scaleUp: {stabilizationWindowSeconds: 0}, scaleDown: {selectPolicy: Disabled}}`
+  targetCPUUtilizationPercentage: %d
+  behavior: {scaleUp: {stabilizationWindowSeconds: 0}, scaleDown: {selectPolicy: Disabled}}`, target)
 	requireImages(t, d.cluster, images.MetricsServer)
+	d.fillBurnCollection(t)
+	request := ledger.Collection("quiet", ledgerShards(2), 2, 1)
+	request.OptimizersConfig = nil // the ledger alone must stay below the CPU target
+	createCollection(t, d.connect(t, d.keys["api-key"]), request)
+	d.awaitActive(t, "quiet", 2)
+	x := d.beginLedgerIn(t, ledger.Config{Collection: "quiet", Rate: quietRate}, 2)
 	installMetricsServer(t, d.cluster)
-	x := d.beginLedger(t, 2)
-	step(t, "load makes it add a pod", func() {
+
+	step(t, "without searches, three pods stay three", func() {
+		// The figures lag behind, and must no longer show the load of the collections.
+		d.awaitCPUBelow(t, target)
+		d.Upgrade(t, release.Chart, d.values(t, append(values, autoscaling)...))
+		d.requireAutoscalerKeeps(t, 3)
+	})
+	step(t, "answered searches make it add a pod", func() {
 		stop := d.burn(t)
 		defer stop()
-		d.Upgrade(t, release.Chart, d.values(t, append(values, autoscaling)...))
 		d.awaitPods(t, 4, timeouts.ScaledUp)
 	})
 	step(t, "the pod joins and gets its share", func() {
@@ -43,6 +62,33 @@ autoscaling:
 		d.awaitBalanced(t, 4)
 	})
 	x.requireNothingLost(t, 4)
+}
+
+// requireAutoscalerKeeps waits until the HorizontalPodAutoscaler has figures, and requires that it wants so many pods for two
+// periods of metrics-server.
+func (d *deployment) requireAutoscalerKeeps(t *testing.T, pods int32) {
+	t.Helper()
+	autoscalers := d.cluster.AutoscalingV2().HorizontalPodAutoscalers(d.namespace)
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.ScaledUp, "figures for the autoscaler", func(ctx context.Context) error {
+		hpa, err := autoscalers.Get(ctx, d.Fullname(), metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		for _, condition := range hpa.Status.Conditions {
+			if condition.Type == autoscalingv2.ScalingActive && condition.Status == corev1.ConditionTrue {
+				return nil
+			}
+		}
+		return fmt.Errorf("its conditions are %v", hpa.Status.Conditions)
+	}))
+	require.NoError(t, k8s.Steady(t.Context(), 2*timeouts.Settle, fmt.Sprintf("%d pods", pods), func(ctx context.Context) error {
+		hpa, err := autoscalers.Get(ctx, d.Fullname(), metav1.GetOptions{})
+		if err == nil && hpa.Status.DesiredReplicas > pods {
+			err = fmt.Errorf("the autoscaler wants %d: %v", hpa.Status.DesiredReplicas, hpa.Status.CurrentMetrics)
+		}
+		return err
+	}))
+	require.Len(t, d.Pods(t), int(pods))
 }
 
 // TestAutoscaling: Given a release of three pods; When autoscaling is turned on, the load rises, and the release is upgraded after it has grown;
@@ -87,6 +133,7 @@ resources: {requests: {cpu: 200m, memory: 700Mi}}
 	// Load is searched for in a collection that is read from everywhere: brute force over one shard on each peer.
 	var grown int32
 	step(t, "load makes it grow", func() {
+		d.fillBurnCollection(t)
 		stop := d.burn(t)
 		defer stop()
 		err := k8s.Poll(t.Context(), timeouts.ScaledUp, "a fourth replica", func(ctx context.Context) error {
@@ -199,40 +246,65 @@ func (d *deployment) replicasDuring(t *testing.T, do func()) []int32 {
 	return values
 }
 
-// burn keeps all peers busy until the function that it returns is called.
-func (d *deployment) burn(t *testing.T) (stop func()) {
+const (
+	burnCollection = "burn"
+	burnDim        = 256
+)
+
+// fillBurnCollection creates the collection that burn searches.
+func (d *deployment) fillBurnCollection(t *testing.T) {
 	t.Helper()
 	db := d.connect(t, d.keys["api-key"])
-	const name, dim = "burn", 256
 	createCollection(t, db, &client.CreateCollection{
-		CollectionName:    name,
-		VectorsConfig:     client.NewVectorsConfig(&client.VectorParams{Size: dim, Distance: client.Distance_Dot}),
+		CollectionName:    burnCollection,
+		VectorsConfig:     client.NewVectorsConfig(&client.VectorParams{Size: burnDim, Distance: client.Distance_Dot}),
 		ShardNumber:       client.PtrOf(uint32(6)),
 		ReplicationFactor: client.PtrOf(uint32(1)),
 	})
 	for batch := range 40 {
 		points := make([]*client.PointStruct, 250)
 		for i := range points {
-			vector := make([]float32, dim)
+			vector := make([]float32, burnDim)
 			for j := range vector {
 				vector[j] = float32((batch*31+i*17+j*7)%101) / 101
 			}
 			points[i] = &client.PointStruct{Id: client.NewIDNum(uint64(batch*len(points) + i)), Vectors: client.NewVectors(vector...)}
 		}
-		_, err := db.Upsert(t.Context(), &client.UpsertPoints{CollectionName: name, Points: points, Wait: client.PtrOf(true)})
+		_, err := db.Upsert(t.Context(), &client.UpsertPoints{CollectionName: burnCollection, Points: points, Wait: client.PtrOf(true)})
 		require.NoError(t, err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	query := make([]float32, dim)
+}
+
+// burn keeps all peers busy with searches until the function that it returns is called. A search that fails is load too, so that
+// function requires that 99 of 100 were answered.
+func (d *deployment) burn(t *testing.T) (stop func()) {
+	t.Helper()
+	db := d.connect(t, d.keys["api-key"])
+	query := make([]float32, burnDim)
 	query[0] = 1
+	search := &client.QueryPoints{CollectionName: burnCollection, Query: client.NewQueryDense(query), Params: &client.SearchParams{Exact: new(true)}}
+	ctx, cancel := context.WithCancel(t.Context())
+	var answered, failed atomic.Int64
+	var lastFailure atomic.Value
 	var clients sync.WaitGroup
 	for range 4 {
 		clients.Go(func() {
 			for ctx.Err() == nil {
-				// A failed search is load too; what is proven is what the autoscaler makes of it.
-				_, _ = db.Query(ctx, &client.QueryPoints{CollectionName: name, Query: client.NewQueryDense(query), Params: &client.SearchParams{Exact: client.PtrOf(true)}})
+				hits, err := db.Query(ctx, search)
+				switch {
+				case len(hits) > 0:
+					answered.Add(1)
+				case ctx.Err() == nil:
+					failed.Add(1)
+					lastFailure.Store(fmt.Sprintf("no hits, and the error %v", err))
+				}
 			}
 		})
 	}
-	return func() { cancel(); clients.Wait() }
+	return func() {
+		cancel()
+		clients.Wait()
+		t.Logf("FIGURE %d searches were answered, and %d failed", answered.Load(), failed.Load())
+		assert.Greater(t, answered.Load(), 99*failed.Load(), "answered searches; the last failure had %v", lastFailure.Load())
+	}
 }
