@@ -62,6 +62,9 @@ QDRANT_BIN ?=
 # The image in values-kind.yaml and in the tests. It is in no registry.
 SHEPHERD_IMAGE := docker.io/library/qdrant-shepherd:dev
 export FULL KEEP
+# The seed of the property tests. It is fixed, so that a run does not fail by chance; the nightly workflow sets a new one.
+FIXED_SEED := 1
+export RAPID_SEED ?= $(FIXED_SEED)
 
 # A test run writes its events (NAME.json) and the exit code of its runner (NAME.exit). tools/summary evaluates both.
 RESULTS ?= artifacts/results
@@ -241,8 +244,8 @@ $(call gotest,$(1),-short -timeout 20m $$packages,); \
 $(if $(race),$(call gotest,$(2),-race -short -timeout 20m $$raced,CGO_ENABLED=1);) \
 $(SUMMARY) -note "deeper layers: make test-all (Go only), make test-servers, make test-compose and make test-e2e (Docker)" $(RESULTS)/$(1).json $(if $(race),$(RESULTS)/$(2).json)
 endef
-# Go's test cache skips the packages that an edit cannot affect. It does not know the server, and CI runs what it reports.
-test-first test-rest test-short: count := $(if $(filter true,$(CI))$(QDRANT_BIN),-count=1)
+# Go's test cache skips the packages that an edit cannot affect. It knows neither the server nor the seed, and CI runs what it reports.
+test-first test-rest test-short: count := $(if $(filter true,$(CI))$(QDRANT_BIN)$(filter-out $(FIXED_SEED),$(RAPID_SEED)),-count=1)
 test-first: $(gotestsum)
 	$(call short,test,race,$$(go list -find $(FIRST)))
 	@echo "left out: shepherd's controllers, the command vector, and most tests of the chart and the documents; make test-rest runs them"
@@ -270,6 +273,7 @@ test-servers: $(gotestsum) $(if $(QDRANT_BIN),,qdrant-binary) ## Run the essenti
 
 # With PACKAGES it is one run, whose tag leaves out no test.
 test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go, and with QDRANT_BIN all on real servers. The first time compiles Kubernetes.
+	@echo "the property tests draw from RAPID_SEED=$(RAPID_SEED)"
 ifeq ($(PACKAGES),)
 	@failed=0; rm -f $(foreach name,$(TESTS_OF_GO),$(RESULTS)/$(name).json $(RESULTS)/$(name).exit); \
 	for suite in unit render controlplane; do $(MAKE) --no-print-directory test-$$suite SUMMARY=: || failed=1; done; \

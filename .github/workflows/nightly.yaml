@@ -148,6 +148,7 @@ jobs:
     timeout-minutes: 90
     env:
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant
+      RAPID_SEED: ${{ github.run_id }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         # go.mod requires an earlier commit of client/.

@@ -66,7 +66,7 @@ func try(t *testing.T, environ []string, command ...string) (int, string) {
 	c.Dir = root
 	for _, variable := range os.Environ() {
 		switch name, _, _ := strings.Cut(variable, "="); name {
-		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "FROM", "SHORT", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT":
+		case "MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "CI", "RACE", "RUN", "SUITE", "FROM", "SHORT", "SUMMARY", "FULL", "E2E_SUITE", "PACKAGES", "RESULTS", "GOTESTSUM_FORMAT", "RAPID_SEED":
 		default:
 			c.Env = append(c.Env, variable)
 		}

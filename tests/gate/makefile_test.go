@@ -119,6 +119,16 @@ func TestTheTestCacheIsOffInCIAndWithAServer(t *testing.T) {
 	assert.Contains(t, runsOf(t, "test", "QDRANT_BIN=qdrant")[0], " -count=1 ")
 }
 
+func TestPropertyTestsHaveAFixedSeedUnlessOneIsGiven(t *testing.T) {
+	t.Parallel()
+	const show = "--eval=seed: ; @echo seed $$RAPID_SEED."
+	_, out := try(t, nil, "make", show, "seed")
+	assert.Contains(t, out, "seed 1.")
+	_, out = try(t, []string{"RAPID_SEED=7"}, "make", show, "seed")
+	assert.Contains(t, out, "seed 7.")
+	assert.Contains(t, runsOf(t, "test", "QDRANT_BIN=", "RAPID_SEED=7")[0], " -count=1 ")
+}
+
 func TestWhatMakeTestE2ESelects(t *testing.T) {
 	t.Parallel()
 	_, names := try(t, nil, "go", "run", "./tools/suites", "names")

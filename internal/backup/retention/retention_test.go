@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/propertytest"
 )
 
 const day = 24 * time.Hour
@@ -50,7 +52,7 @@ func TestRules(t *testing.T) {
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	doubts, deleted := map[string]int{}, 0
-	rapid.Check(t, func(t *rapid.T) {
+	check := func(t *rapid.T) {
 		number := func(most int) int { return rapid.IntRange(0, most).Draw(t, "") }
 		p := Policy{Within: time.Duration(number(30)) * day, Last: number(3), Daily: number(7), Weekly: number(4), StaleAfter: 30 * time.Hour, MaxShrink: 50}
 		var backups []Backup
@@ -98,9 +100,11 @@ func TestRandomHistories(t *testing.T) {
 			require.LessOrEqual(t, old-len(expired), max(1, p.Last)+p.Daily+p.Weekly+3, "the store does not grow for ever")
 			backups, deleted = without(backups, expired), deleted+len(expired)
 		}
-	})
+	}
+	propertytest.Fixed(t, 40, check)
 	assert.Len(t, doubts, 4, "%v", doubts)
 	assert.Greater(t, deleted, 1000)
+	rapid.Check(t, check)
 }
 
 func TestPartialBackupsAndClusters(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/propertytest"
 )
 
 // garble has the claim of an ordinal have a mark that is no peer.
@@ -451,7 +452,7 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 	t.Parallel()
 	states := []clusterapi.ReplicaState{clusterapi.Active, clusterapi.Active, clusterapi.Dead, clusterapi.Partial, clusterapi.Recovery}
 	marked, kept := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
+	check := func(t *rapid.T) {
 		s := wellScene(4)
 		s.f.StatefulSet.Replicas = 3
 		s.Remove(104)
@@ -504,9 +505,11 @@ func TestAClaimIsMarkedAsDrainedOnlyIfEveryShardIsWhole(t *testing.T) {
 		} else {
 			kept++
 		}
-	})
+	}
+	propertytest.Fixed(t, 40, check)
 	assert.Positive(t, marked)
 	assert.Positive(t, kept)
+	rapid.Check(t, check)
 }
 
 func TestAForcedRemovalMarksNothing(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/propertytest"
 )
 
 func TestNoReplacementWhileAnotherShardIsBroken(t *testing.T) {
@@ -113,8 +114,12 @@ func TestLawsOfReplacements(t *testing.T) {
 			}
 		}
 	}
-	for range 20 {
-		rapid.Check(t, check)
-	}
+	propertytest.Fixed(t, 400, check)
 	assert.Len(t, seen, 5, "each law was tried: %v", seen)
+	// Few cases meet a law, and another call of Check would draw the same ones from the seed.
+	rapid.Check(t, func(t *rapid.T) {
+		for range 20 {
+			check(t)
+		}
+	})
 }

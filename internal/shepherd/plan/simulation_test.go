@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/propertytest"
 )
 
 // server is a cluster as the server runs it: it knows what is true, and it accepts and refuses what Qdrant does.
@@ -254,7 +256,7 @@ func (s *server) down() int {
 func TestNothingIsLostOnTheWay(t *testing.T) {
 	t.Parallel()
 	settled := 0
-	rapid.Check(t, func(t *rapid.T) {
+	check := func(t *rapid.T) {
 		s := newServer(t)
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			ids := slices.Sorted(maps.Keys(s.peers))
@@ -299,8 +301,10 @@ func TestNothingIsLostOnTheWay(t *testing.T) {
 		if settleDown(t, s) {
 			settled++
 		}
-	})
-	require.Positive(t, settled, "no cluster was left in peace with a majority and a target")
+	}
+	propertytest.Fixed(t, 20, check)
+	assert.Positive(t, settled, "no cluster was left in peace with a majority and a target")
+	rapid.Check(t, check)
 }
 
 // beginSome plans from what the peers say and begins some of it.
