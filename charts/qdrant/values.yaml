@@ -357,6 +357,9 @@ rollout:
   # after twice this time.
   # @type: anyDuration
   apiWait: 15s
+  # -- The leader of the consensus hands over to another peer before it stops, so that writes need not wait for an
+  # election. That uses an undocumented route, and only with the tested minor versions of Qdrant.
+  transferLeadership: true
   # -- Before a pod restarts, its shards with one replica get a second one, until it is back. That needs three peers.
   temporaryReplicas:
     # -- Without them, such shards are unavailable during the restart. A standby makes none.
@@ -1152,9 +1155,12 @@ proxy:
   # @min: 1
   # @max: 100
   replicas: 2
-  # -- Spread searches over all ready servers, also those of one connection. Other requests follow
-  # `service.sessionAffinity`.
+  # -- Spread searches over all ready servers, also those of one connection.
   spreadSearches: false
+  # -- Tie no client to a pod, so that a lost node costs it seconds instead of a minute. The Services before and behind
+  # the proxy then ignore `service.sessionAffinity`, and snapshots go to the first pod. It has no effect with
+  # `mesh.provider`.
+  spreadRequests: false
   # -- Image of nginx 1.22 or later that runs without root.
   image:
     # -- Registry, instead of the one in `repository`.

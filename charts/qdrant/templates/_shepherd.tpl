@@ -158,6 +158,7 @@ StatefulSet is refused.
     {{- if .Values.rollout.temporaryReplicas.enabled }}
     - {name: SHEPHERD_TEMPORARY_REPLICAS_WAIT, value: {{ include "qdrant.duration" .Values.rollout.temporaryReplicas.maxWait }}}
     {{- end }}
+    - {name: SHEPHERD_TRANSFER_LEADERSHIP, value: {{ .Values.rollout.transferLeadership | quote }}}
     - {name: SHEPHERD_PERMIT_FOR, value: {{ include "qdrant.duration" .Values.rollout.permitFor }}}
     - {name: SHEPHERD_GRACE_PERIOD, value: {{ printf "%ss" (include "qdrant.gracePeriod" .) | quote }}}
     - {name: SHEPHERD_PRESTOP, value: {{ printf "%ds" (int .Values.preStopSeconds) | quote }}}

@@ -2,11 +2,15 @@ package command
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
 
@@ -14,6 +18,7 @@ type watchOptions struct {
 	clusterFlags
 	config                 watch.Options
 	tlsPeers, auditShipped bool
+	transferLeadership     bool
 	auditDirectory         string
 }
 
@@ -30,6 +35,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	o.addLease(f)
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
+	f.BoolVar(&o.transferLeadership, "transfer-leadership", false, "a leader hands over to another peer before a permitted stop")
 	f.duration(&o.config.PermitFor, "permit-for", watch.DefaultPermitFor, "how long a stop permit lasts if it is not returned")
 	f.duration(&o.config.Grace, "grace-period", watch.DefaultGrace, "the pod's termination grace period")
 	f.duration(&o.config.MinHold, "prestop", 5*time.Second, "minimum time for which a deleted pod keeps serving requests")
@@ -65,6 +71,15 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	if o.tlsPeers {
 		c.Certificates.Ports = append(c.Certificates.Ports, 6335)
 	}
+	if o.transferLeadership {
+		c.TransferLeadership = func(ctx context.Context, leader, successor clusterapi.PeerID) error {
+			p2p, err := o.peerTLS(c.Certificates)
+			if err != nil {
+				return err
+			}
+			return peers.TransferLeadership(ctx, p2p, leader, successor)
+		}
+	}
 	c.WAL = wal.Handler(c.Storage, peers.Keys.Keys)
 	if o.auditDirectory != "" {
 		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
@@ -73,4 +88,20 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 		c.Collectors = audit.Collectors(o.auditDirectory)
 	}
 	return untilStopped(ctx, watch.Run(ctx, c))
+}
+
+// peerTLS returns how a peer connects to another one, with the present files; nil if the peers use no TLS.
+func (o *watchOptions) peerTLS(c watch.Certificates) (*tls.Config, error) {
+	if !o.tlsPeers {
+		return nil, nil
+	}
+	files, err := certs.Read(c.Chain, c.Key, c.Authorities)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	for _, authority := range files.Authorities {
+		roots.AddCert(authority)
+	}
+	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{files.Pair}, MinVersion: tls.VersionTLS12}, nil
 }

@@ -103,6 +103,7 @@ func (w *watcher) hold(ctx context.Context) (StopVerdict, error) {
 			w.abandon(ctx, s)
 			return v, ctx.Err()
 		case v.Release:
+			w.handOver(ctx, c, v)
 			w.allow(ctx, s, c, v)
 			return v, nil
 		}

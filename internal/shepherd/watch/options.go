@@ -50,6 +50,8 @@ type Options struct {
 	Client     func(pod string) *clusterapi.Client
 	Kubernetes Kubernetes
 	Permit     Permit
+	// TransferLeadership asks the own server to hand over before a stop; with nil, the other peers elect a leader after it.
+	TransferLeadership func(ctx context.Context, leader, successor clusterapi.PeerID) error
 	// Shared is the directory that start, the server and watch share.
 	Shared string
 	// Storage is the directory of the data volume, on which stops are recorded.
