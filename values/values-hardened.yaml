@@ -18,11 +18,13 @@ proxy:
   enabled: true
   only: true
   spreadSearches: true
+  spreadRequests: true
   tls: {shareServerCertificate: true}
 
 loadBalancer:
   enabled: true
-  sessionAffinity: true
+  # Affinity would tie a client to the proxy on a lost node.
+  sessionAffinity: false
   # Narrow these to the networks of your clients. If they include the pod network, every pod reaches the proxy.
   sourceRanges: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
   # Each cloud ignores the annotations of the others. Elsewhere, add the one that makes a load balancer internal.
@@ -30,7 +32,8 @@ loadBalancer:
     service.beta.kubernetes.io/aws-load-balancer-type: external
     service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: instance
     service.beta.kubernetes.io/aws-load-balancer-scheme: internal
-    service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: stickiness.enabled=true,stickiness.type=source_ip
+    # AWS keeps an attribute that is merely removed.
+    service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: stickiness.enabled=false
     service.beta.kubernetes.io/aws-load-balancer-healthcheck-interval: "5"
     service.beta.kubernetes.io/aws-load-balancer-healthcheck-timeout: "4"
     service.beta.kubernetes.io/azure-load-balancer-internal: "true"

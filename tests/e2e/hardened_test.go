@@ -24,7 +24,7 @@ import (
 )
 
 // TestHardened: Given values-hardened.yaml on top of the production profile, and an objective; When a client connects through the load
-// balancer's Service; Then it speaks TLS to the proxy alone and stays with one peer, and the probe and the volume snapshots work.
+// balancer's Service; Then it speaks TLS to the proxy alone and is tied to no peer, and the probe and the volume snapshots work.
 func TestHardened(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
@@ -55,7 +55,7 @@ func TestHardened(t *testing.T) {
 	require.NoError(t, entrance.Upsert(t.Context(), "words", clusterapi.Object{"id": 1, "vector": []int{1, 2}}))
 
 	t.Run("the_proxy_is_the_only_way_in", p.testOnlyWayIn)
-	t.Run("a_client_stays_with_one_peer", func(t *testing.T) {
+	t.Run("a_client_is_tied_to_no_peer", func(t *testing.T) {
 		// At the same time, or nginx would use one connection for all.
 		peers := make([]clusterapi.PeerID, 40)
 		var requests sync.WaitGroup
@@ -67,7 +67,7 @@ func TestHardened(t *testing.T) {
 			})
 		}
 		requests.Wait()
-		assert.Len(t, slices.Compact(peers), 1)
+		assert.Greater(t, len(slices.Compact(peers)), 1)
 	})
 	t.Run("two_acknowledgements", func(t *testing.T) {
 		words, err := entrance.Describe(t.Context(), "words")
@@ -98,14 +98,17 @@ func TestHardened(t *testing.T) {
 	})
 }
 
-// hardenedValues are those of the default installation. kind has neither a load balancer nor a CSI driver of its own.
+// withoutCloud is for kind, which has neither a load balancer nor a CSI driver of its own.
+const withoutCloud = "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}"
+
+// hardenedValues are those of the default installation.
 func (d *deployment) hardenedValues(t *testing.T, own ...string) release.Values {
 	t.Helper()
 	hardened, err := os.ReadFile("../../values/values-hardened.yaml")
 	require.NoError(t, err)
 	lowLatency, err := os.ReadFile("../../values/values-low-latency.yaml")
 	require.NoError(t, err)
-	base := []string{string(hardened), string(lowLatency), smallLogs, "{loadBalancer: {enabled: false}, volumeSnapshots: {enabled: false}}"}
+	base := []string{string(hardened), string(lowLatency), smallLogs, withoutCloud}
 	return d.values(t, append(base, own...)...)
 }
 

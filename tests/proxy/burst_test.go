@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -117,14 +118,16 @@ func TestAFloodIsRefused(t *testing.T) {
 	}, timeouts.Patience, timeouts.Patience/1000)
 }
 
-// TestSearchesPassALostNode: the Service chooses the lost pod four times in a row.
-func TestSearchesPassALostNode(t *testing.T) {
+// TestCallsPassALostNode: the Service chooses the lost pod four times in a row.
+func TestCallsPassALostNode(t *testing.T) {
 	t.Parallel()
 	i := install(t, "")
 	require.NoError(t, workload.Create(t.Context(), i.grpcClient(t), workload.Collection{Name: "c", Dim: 1}))
 	choices := append(slices.Repeat([]profile.Addresses{silentServer(t)}, 4), i.server, i.server)
 	i.nginx = startRendered(t, i.Directory, i.objects, i.server, choices...)
-	calls := i.largeCalls(t)
-	assert.NoError(t, calls["REST search"](0))
-	assert.NoError(t, calls["gRPC search"](0))
+	var calls sync.WaitGroup
+	for name, call := range i.largeCalls(t) {
+		calls.Go(func() { assert.NoError(t, call(0), name) })
+	}
+	calls.Wait()
 }

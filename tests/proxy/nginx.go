@@ -23,7 +23,7 @@ func start(t testing.TB, server *qdrantprocess.Server, values string, sections .
 	return startBefore(t, server, profile.AddressesOf(server), values, sections...)
 }
 
-// startBefore is start with a Service for searches. Session affinity leads all else to the server.
+// startBefore is start with a Service that has no session affinity. The others lead to the server.
 func startBefore(t testing.TB, server *qdrantprocess.Server, searches profile.Addresses, values string, sections ...string) *nginx {
 	t.Helper()
 	objects := chart.Render(t, "{proxy: {enabled: true, "+values+"}, shepherd: {enabled: true, image: {repository: shepherd}}, "+strings.Join(sections, ", ")+"}")

@@ -12,7 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
 // TestSearchesAreSpread: Given two servers, each with a point whose id is its number; When one client searches on one connection;
@@ -64,4 +67,35 @@ func TestSearchesAreSpread(t *testing.T) {
 	assert.Zero(t, overREST("scroll"))
 	send("PUT", "http://"+n.REST+"/collections/c/points?wait=true", `{"points": [{"id": 7, "vector": [1]}]}`)
 	send("GET", servers[0].URL()+"/collections/c/points/7", "")
+}
+
+// TestSnapshotsGoToTheFirstPod: Given a Service that sends all other requests to the second server; When a client creates snapshots; Then
+// the first one has them, and another server takes them only when that is gone.
+func TestSnapshotsGoToTheFirstPod(t *testing.T) {
+	t.Parallel()
+	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{Single: true, APIKey: key}).Servers
+	first, second := servers[0], servers[1]
+	n := startBefore(t, first, profile.AddressesOf(second), "spreadRequests: true")
+	proxy := clusterapi.New("http://"+n.REST, key)
+	db, err := workload.Connect(n.GRPC, key, nil)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = db.Close() })
+	snapshotsOn := func(server *qdrantprocess.Server) int {
+		return strings.Count(resttest.OK(t, key, "GET", server.URL()+"/collections/c/snapshots", ""), `"name"`)
+	}
+
+	require.NoError(t, proxy.CreateCollection(t.Context(), "c", clusterapi.Object{}))
+	resttest.OK(t, key, "PUT", first.URL()+"/collections/c", "{}")
+	created, err := db.CreateSnapshot(t.Context(), "c")
+	require.NoError(t, err)
+	assert.Equal(t, 1, snapshotsOn(first))
+	resttest.OK(t, key, "DELETE", "http://"+n.REST+"/collections/c/snapshots/"+created.GetName(), "")
+	assert.Zero(t, snapshotsOn(first))
+
+	first.Kill()
+	resttest.OK(t, key, "POST", "http://"+n.REST+"/collections/c/snapshots", "")
+	listed, err := db.ListSnapshots(t.Context(), "c")
+	require.NoError(t, err)
+	assert.Len(t, listed, 1)
+	assert.Equal(t, 1, snapshotsOn(second))
 }

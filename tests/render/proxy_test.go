@@ -1,6 +1,8 @@
 package render
 
 import (
+	"maps"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -47,5 +49,47 @@ func TestTheProxyHonoursSessionAffinity(t *testing.T) {
 	o := chart.Render(t, `{proxy: {enabled: true}, service: {sessionAffinity: {enabled: true}}}`)
 	for _, name := range []string{"q-qdrant-proxy", "q-qdrant-upstream"} {
 		assert.EqualValues(t, "ClientIP", o.Service(t, name).Spec.SessionAffinity, name)
+	}
+}
+
+func TestSpreadRequestsTieNoClientToAPod(t *testing.T) {
+	t.Parallel()
+	const entrance = `{ingress: {enabled: true, hosts: [{host: a.example.org}], serviceAnnotations: {a: b}}, networkPolicy: {clients: [{namespaceSelector: {}}]}`
+	const warning = "the load balancer has no session affinity"
+	for name, c := range map[string]struct {
+		values string
+		spread bool
+	}{
+		"the default installation": {spread: true},
+		"declined":                 {values: ", proxy: {spreadRequests: false}"},
+		"in a mesh":                {values: ", mesh: {provider: linkerd}"},
+	} {
+		o := chart.Render(t, entrance+c.values+"}", chart.DefaultInstallation())
+		for _, service := range []string{"q-qdrant-proxy", "q-qdrant-upstream", "q-qdrant-rest"} {
+			assert.Equal(t, c.spread, o.Service(t, service).Spec.SessionAffinity == "", "%s: %s", name, service)
+		}
+		assert.EqualValues(t, "ClientIP", o.Service(t, "q-qdrant").Spec.SessionAffinity, name)
+		assert.Empty(t, o.Service(t, "q-qdrant-lb").Spec.SessionAffinity, name)
+		assert.Equal(t, !c.spread, strings.Contains(o.Notes, warning), name)
+		assert.Equal(t, c.spread, strings.Contains(o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], "q-qdrant-snapshots"), name)
+	}
+
+	o := chart.Render(t, "", chart.DefaultInstallation())
+	want := maps.Clone(o.Service(t, "q-qdrant-upstream").Spec.Selector)
+	want["statefulset.kubernetes.io/pod-name"] = "q-qdrant-0"
+	assert.Equal(t, want, o.Service(t, "q-qdrant-snapshots").Spec.Selector)
+	withAffinity := chart.Render(t, "{proxy: {spreadRequests: false}, loadBalancer: {sessionAffinity: true}}", chart.DefaultInstallation())
+	assert.NotContains(t, withAffinity.Notes, warning)
+}
+
+func TestTheProxiesNeedTwoNodesIfThePeersDo(t *testing.T) {
+	t.Parallel()
+	for values, constraints := range map[string]int{
+		"replicas: 3, podAntiAffinity: hard": 1,
+		"replicas: 3, podAntiAffinity: soft": 0,
+		"replicas: 1, podAntiAffinity: hard": 0,
+	} {
+		pod := chart.Render(t, "{proxy: {enabled: true}, "+values+"}").Deployment(t, "q-qdrant-proxy").Spec.Template.Spec
+		assert.Len(t, pod.TopologySpreadConstraints, constraints, values)
 	}
 }

@@ -255,6 +255,7 @@ var changed = map[string]string{
 	"imagePullSecrets":                               `imagePullSecrets: [{name: other}]`,
 	"cluster.enabled":                                `{replicas: 1, cluster: {enabled: false}, autoscaling: {enabled: false}, collection: {replicationFactor: 1}, ` + withoutShepherd + `}`,
 	"collection.minReplicationFactor":                `collection: {minReplicationFactor: 2}`,
+	"proxy.spreadRequests":                           `{proxy: {spreadRequests: true}, mesh: {provider: null}}`,
 	"collection.shardNumberPerNode":                  `collection: {shardNumberPerNode: 2}`,
 	"persistence.retentionPolicy.whenScaled":         `-`,
 	"autoscaling.minReplicas":                        `autoscaling: {minReplicas: 2}`,

@@ -8,6 +8,9 @@ has just stopped.
 {{- $proxy := .Values.proxy -}}
 {{- $upstream := include "qdrant.proxy.upstream" . -}}
 {{- $secure := eq .Values.tls.mode "strict" -}}
+{{- $spread := include "qdrant.proxy.spreadsRequests" . -}}
+{{- $tries := $spread | empty | ternary 3 8 -}}
+{{- $connectTimeout := $spread | empty | ternary "5s" "2s" -}}
 {{- $standby := include "qdrant.standby" . -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 worker_processes {{ int $proxy.workers }};
@@ -139,21 +142,38 @@ http {
         429 1;
     }
 
+    {{ if $spread -}}
+    # The Service offers the pod of a lost node for about 50 seconds, and chooses anew for each of these tries.
+    {{ end -}}
     upstream rest {
+        {{- range until $tries }}
         server {{ $upstream }}:6333 max_fails=0;
-        server {{ $upstream }}:6333 max_fails=0;
-        server {{ $upstream }}:6333 max_fails=0;
+        {{- end }}
         keepalive 32;
         keepalive_time 5m; # new servers get their share
         keepalive_timeout 4s; # without shepherd, the server closes idle connections after 5 seconds
     }
     upstream grpc {
+        {{- range until $tries }}
         server {{ $upstream }}:6334 max_fails=0;
-        server {{ $upstream }}:6334 max_fails=0;
-        server {{ $upstream }}:6334 max_fails=0;
+        {{- end }}
         keepalive 32;
         keepalive_time 5m;
+        {{- if $spread }}
+        keepalive_timeout 4s; # a call on an idle connection to a lost node hangs
+        {{- end }}
     }
+    {{- if $spread }}
+
+    # A snapshot exists only on the server that created it: the first pod, unless that accepts no connection.
+    {{- range $api, $port := dict "rest" 6333 "grpc" 6334 }}
+    upstream {{ $api }}-snapshots {
+        server {{ include "qdrant.proxy.snapshots" $ }}:{{ $port }} max_fails=0;
+        server {{ $upstream }}:{{ $port }} max_fails=0 backup;
+        server {{ $upstream }}:{{ $port }} max_fails=0 backup;
+    }
+    {{- end }}
+    {{- end }}
     {{- if $proxy.spreadSearches }}
 
     # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
@@ -231,7 +251,7 @@ http {
         proxy_set_header X-Forwarded-For $remote_addr;
         proxy_set_header Forwarded ""; # the server would believe it
         proxy_set_header X-Forwarded-Proto $scheme;
-        proxy_connect_timeout 5s;
+        proxy_connect_timeout {{ $connectTimeout }};
         proxy_read_timeout 5m;
         # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
         proxy_next_upstream_timeout 15s;
@@ -249,6 +269,9 @@ http {
             if ($peer = "") {
                 return 403;
             }
+            {{- if $spread }}
+            proxy_connect_timeout 5s; # no other server can answer
+            {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://$peer;
         }
         {{- end }}
@@ -269,7 +292,10 @@ http {
         location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
             client_max_body_size 0;
             proxy_read_timeout 1h;
-            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+            {{- if $spread }}
+            proxy_connect_timeout 5s;
+            {{- end }}
+            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ if $spread }}-snapshots{{ end }};
         }
     }
 
@@ -307,7 +333,7 @@ http {
         grpc_set_header X-Request-Id $id;
         grpc_set_header X-Forwarded-For $remote_addr;
         grpc_set_header Forwarded "";
-        grpc_connect_timeout 5s;
+        grpc_connect_timeout {{ $connectTimeout }};
         grpc_read_timeout 5m;
         grpc_send_timeout 5m;
         {{- if $secure }}
@@ -331,7 +357,10 @@ http {
         # Snapshots take their time, as on REST.
         location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {
             grpc_read_timeout 1h;
-            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+            {{- if $spread }}
+            grpc_connect_timeout 5s;
+            {{- end }}
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc{{ if $spread }}-snapshots{{ end }};
         }
         {{- if $proxy.administration }}
         location / {

@@ -19,6 +19,21 @@ and that pod with one server.
 {{ include "qdrant.fullname" . }}-searches
 {{- end }}
 
+{{/* The Service of the first pod, through which the proxy sends requests for snapshots. */}}
+{{- define "qdrant.proxy.snapshots" -}}
+{{ include "qdrant.fullname" . }}-snapshots
+{{- end }}
+
+{{/* Not empty if no client is tied to a pod of the proxy, or to a server. A mesh chooses pods by its own rules. */}}
+{{- define "qdrant.proxy.spreadsRequests" -}}
+{{- if and .Values.proxy.enabled .Values.proxy.spreadRequests (not .Values.mesh.provider) }}true{{ end }}
+{{- end }}
+
+{{/* The session affinity of the Services of the entrance, and of that behind the proxy. */}}
+{{- define "qdrant.entrance.affinity" -}}
+{{- if not (include "qdrant.proxy.spreadsRequests" .) }}{{ include "qdrant.service.affinity" . }}{{ end }}
+{{- end }}
+
 {{/* The labels by which the Deployment, Services and policies select the pods of the proxy. */}}
 {{- define "qdrant.proxy.selectorLabels" -}}
 app: {{ include "qdrant.name" . }}-proxy

@@ -15,6 +15,9 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
 {{- include "qdrant.warnings.entrance" . }}
+{{- if and (include "qdrant.entrance.affinity" .) $v.loadBalancer.enabled (not $v.loadBalancer.sessionAffinity) }}
+the load balancer has no session affinity, so its clients may not find their snapshots. Set loadBalancer.sessionAffinity=true, and turn on the stickiness of your cloud (docs/operations/proxy.md).
+{{- end }}
 {{- include "qdrant.warnings.cpuTarget" . }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}

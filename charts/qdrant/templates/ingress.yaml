@@ -14,7 +14,7 @@ metadata:
   {{- include "qdrant.metadata" (dict "root" $ "name" $service "annotations" .) | nindent 2 }}
 spec:
   {{- include "qdrant.service.families" $ | nindent 2 }}
-  {{- include "qdrant.service.affinity" $ | nindent 2 }}
+  {{- include "qdrant.entrance.affinity" $ | nindent 2 }}
   selector:
     {{- include "qdrant.entrance.selectorLabels" $ | nindent 4 }}
   ports:

@@ -25,6 +25,20 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if and (eq .Values.podAntiAffinity "hard") (ge (include "qdrant.peers" . | int) 2) }}
+      # The proxies are the only way in, so they need two nodes too. GKE Autopilot refuses a required anti-affinity for so
+      # small a pod.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          minDomains: 2
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              {{- include "qdrant.proxy.selectorLabels" . | nindent 14 }}
+      {{- end }}
       securityContext:
         {{- omit .Values.podSecurityContext "fsGroupChangePolicy" | toYaml | nindent 8 }}
       # Calls that are under way have this long to end.

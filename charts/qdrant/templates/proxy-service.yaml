@@ -7,7 +7,7 @@ metadata:
   {{- include "qdrant.metadata" (dict "root" . "scraped" true "name" (include "qdrant.proxy.name" .) "labels" (include "qdrant.proxy.selectorLabels" . | fromYaml)) | nindent 2 }}
 spec:
   {{- include "qdrant.service.families" . | nindent 2 }}
-  {{- include "qdrant.service.affinity" . | nindent 2 }}
+  {{- include "qdrant.entrance.affinity" . | nindent 2 }}
   selector:
     {{- include "qdrant.proxy.selectorLabels" . | nindent 4 }}
   ports:

@@ -6,7 +6,7 @@ metadata:
   {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.proxy.upstream" .)) | nindent 2 }}
 spec:
   {{- include "qdrant.service.families" . | nindent 2 }}
-  {{- include "qdrant.service.affinity" . | nindent 2 }}
+  {{- include "qdrant.entrance.affinity" . | nindent 2 }}
   selector:
     {{- include "qdrant.selectorLabels" . | nindent 4 }}
   ports:

@@ -158,7 +158,7 @@ func (f *findings) selectors(o Objects) {
 	for _, object := range o.All {
 		switch typed := object.Typed.(type) {
 		case *corev1.Service:
-			f.podSelector(o, object, &metav1.LabelSelector{MatchLabels: typed.Spec.Selector})
+			f.podSelector(o, object, selectorOf(typed))
 		case *policyv1.PodDisruptionBudget:
 			f.podSelector(o, object, typed.Spec.Selector)
 		case *networkingv1.NetworkPolicy:
@@ -211,6 +211,13 @@ func (f *findings) podSelector(o Objects, object Object, selector *metav1.LabelS
 	}
 }
 
+// selectorOf returns that of a Service without the name of a pod, which no template has: the StatefulSet controller adds it.
+func selectorOf(service *corev1.Service) *metav1.LabelSelector {
+	selector := maps.Clone(service.Spec.Selector)
+	delete(selector, appsv1.StatefulSetPodNameLabel)
+	return &metav1.LabelSelector{MatchLabels: selector}
+}
+
 // selectedBy returns the workloads whose pods a selector matches. A selector that says nothing, or nothing sensible,
 // matches none here.
 func selectedBy(o Objects, selector *metav1.LabelSelector) []workload {
@@ -261,7 +268,7 @@ func (f *findings) serviceMonitor(o Objects, object Object, monitor *monitoringv
 				!hasServicePort(service, func(port corev1.ServicePort) bool { return port.Name == endpoint.Port }) {
 				continue
 			}
-			for _, w := range selectedBy(o, &metav1.LabelSelector{MatchLabels: service.Spec.Selector}) {
+			for _, w := range selectedBy(o, selectorOf(service)) {
 				scrapes[w.object.ID()] = append(scrapes[w.object.ID()], service.Name)
 			}
 		}
@@ -358,7 +365,7 @@ func (f *findings) servicePorts(o Objects, object Object, service *corev1.Servic
 		f.addf(object, "sends clients to pods that are not ready")
 	}
 	for _, port := range service.Spec.Ports {
-		f.pointsAtPort(selectedBy(o, &metav1.LabelSelector{MatchLabels: service.Spec.Selector}), object, &port.TargetPort)
+		f.pointsAtPort(selectedBy(o, selectorOf(service)), object, &port.TargetPort)
 		if (port.Port == p2pPort || port.TargetPort.IntValue() == p2pPort || port.TargetPort.String() == "p2p") && !peers {
 			f.addf(object, "has the peers' port, which asks for no key")
 		}

@@ -48,9 +48,9 @@ func FindNginx() (string, error) {
 	return path, nil
 }
 
-// StartProxy runs nginx with a rendered configuration. Spread searches go to each of searches in turn, and session affinity
-// leads all else to server.
-func StartProxy(ctx context.Context, directory, config string, server Addresses, searches ...Addresses) (*Proxy, error) {
+// StartProxy runs nginx with a rendered configuration. A Service without session affinity leads to each of spread in turn,
+// and any other one to server.
+func StartProxy(ctx context.Context, directory, config string, server Addresses, spread ...Addresses) (*Proxy, error) {
 	binary, err := FindNginx()
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
 	p := &Proxy{Addresses: Addresses{address(0), address(1)}, Status: address(2), Measures: address(3), Directory: directory}
 	path := filepath.Join(directory, "nginx.conf")
-	if err := os.WriteFile(path, []byte(p.localize(config, server, searches)), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(p.localize(config, server, spread)), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the proxy's configuration: %w", err)
 	}
 	options := "daemon off;"
@@ -82,20 +82,35 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 
 var podAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
 
-// localize replaces what differs between a pod and this machine.
-func (p *Proxy) localize(config string, server Addresses, searches []Addresses) string {
-	for i := range strings.Count(config, "q-qdrant-searches:6333") {
-		next := searches[i%len(searches)]
-		config = strings.Replace(config, "q-qdrant-searches:6333", next.REST, 1)
-		config = strings.Replace(config, "q-qdrant-searches:6334", next.GRPC, 1)
+// inTurn replaces each mention of a Service by the next of some servers.
+func inTurn(config, service string, servers []Addresses) string {
+	for i := range strings.Count(config, service+":6333") {
+		next := servers[i%len(servers)]
+		config = strings.Replace(config, service+":6333", next.REST, 1)
+		config = strings.Replace(config, service+":6334", next.GRPC, 1)
 	}
+	return config
+}
+
+// localize replaces what differs between a pod and this machine.
+func (p *Proxy) localize(config string, server Addresses, spread []Addresses) string {
+	only := []Addresses{server}
+	if len(spread) == 0 {
+		spread = only
+	}
+	upstream := only
+	// The Service for snapshots exists exactly if that for all other requests has no affinity.
+	if strings.Contains(config, "q-qdrant-snapshots") {
+		upstream = spread
+	}
+	config = inTurn(config, "q-qdrant-searches", spread)
+	config = inTurn(config, "q-qdrant-upstream", upstream)
+	config = inTurn(config, "q-qdrant-snapshots", only)
 	return strings.NewReplacer(
 		"listen 6333", "listen "+p.REST,
 		"listen 6334", "listen "+p.GRPC,
 		"listen 8080", "listen "+p.Status,
 		"127.0.0.1:6339,", p.Measures+",",
-		"q-qdrant-upstream:6333", server.REST,
-		"q-qdrant-upstream:6334", server.GRPC,
 		"include /tmp/resolver.conf;", "",
 		"/tmp/", p.Directory+"/",
 		"/servers/", p.Directory+"/",
