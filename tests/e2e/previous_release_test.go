@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
@@ -22,10 +23,7 @@ import (
 func TestPreviousRelease(t *testing.T) {
 	c := requireCluster(t)
 	requireImages(t, c, images.Shepherd)
-	records, err := filepath.Glob("../compatibility/testdata/releases/*")
-	require.NoError(t, err)
-	last := records[len(records)-1]
-	tree, tag := buildRelease(t, c, last[strings.LastIndex(last, "-")+1:])
+	tree, tag := buildLastRelease(t, c)
 	d := prepare(t, c)
 	d.shepherd = true
 	values := d.values(t, fmt.Sprintf("shepherd: {image: {tag: %q}}", tag))
@@ -43,6 +41,51 @@ func TestPreviousRelease(t *testing.T) {
 	x.requireWrites(t, "after")
 	x.awaitWhole(t, 3)
 	x.judge(t)
+}
+
+// TestPreviousDefaultInstallation: Given the default installation of the last recorded release, and a ledger that writes through its proxy;
+// When it is upgraded with today's profiles, and rolled back; Then no request fails after its retries, and no write is lost.
+func TestPreviousDefaultInstallation(t *testing.T) {
+	c := requireCluster(t)
+	requireImages(t, c, images.Nginx, images.Shepherd)
+	tree, tag := buildLastRelease(t, c)
+	d := prepare(t, c)
+	d.shepherd = true
+	proxy, grpc := d.exposeProxy(t)
+	values := d.values(t, smallLogs, withoutCloud, fmt.Sprintf("shepherd: {image: {tag: %q}}", tag))
+	values.Files = nil
+	for _, profile := range []string{"prod", "hardened", "low-latency", "kind"} {
+		values.Files = append(values.Files, fmt.Sprintf("%s/values/values-%s.yaml", tree, profile))
+	}
+	d.Install(t, tree+"/charts/qdrant", values)
+	d.WaitReady(t, 3)
+	d.followTrust(t)
+	d.grpc = grpc
+	proxy.awaitProxy(t, 2)
+	x := d.beginSlowLedger(t, 3, 2)
+
+	replacesAllPods := func(change func()) func() {
+		return func() {
+			proxies := proxy.pods(t)
+			change()
+			proxy.awaitProxy(t, 2, proxies...)
+			x.awaitWhole(t, 3)
+		}
+	}
+	step(t, "the upgrade", replacesAllPods(func() { d.Upgrade(t, release.Chart, d.hardenedValues(t)) }))
+	upstream, err := c.CoreV1().Services(d.namespace).Get(t.Context(), "q-qdrant-upstream", metav1.GetOptions{})
+	require.NoError(t, err)
+	assert.EqualValues(t, "None", upstream.Spec.SessionAffinity)
+	step(t, "the rollback", replacesAllPods(func() { d.Rollback(t, 1) }))
+	x.requireNothingLost(t, 3)
+}
+
+func buildLastRelease(t *testing.T, c *cluster.Cluster) (tree, tag string) {
+	t.Helper()
+	records, err := filepath.Glob("../compatibility/testdata/releases/*")
+	require.NoError(t, err)
+	last := records[len(records)-1]
+	return buildRelease(t, c, last[strings.LastIndex(last, "-")+1:])
 }
 
 // buildRelease returns the source tree of a commit, and the tag of its image of shepherd, which it loads into the cluster.

@@ -51,6 +51,13 @@ suites:
     defaultPeriods: true
     tests: [TestDisruptions]
     uses: []
+  - name: nodes
+    subject: a node of the default installation dies with a server and a proxy
+    minutes: 5
+    breaksNodes: true
+    tests: [TestDeadNode]
+    needs: [nginx]
+    uses: []
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
     minutes: 46
@@ -117,8 +124,8 @@ suites:
       - "q-qdrant-keys: get secrets"
   - name: upgrades
     subject: the chart and the server from one version to the next, and back
-    tests: [TestPreviousRelease, TestUpgrades]
-    needs: [qdrant-previous]
+    tests: [TestPreviousRelease, TestPreviousDefaultInstallation, TestUpgrades]
+    needs: [nginx, qdrant-previous]
     uses: []
   - name: traffic
     subject: the proxy, TLS, and requests that are followed by their ids
@@ -220,11 +227,12 @@ suites:
     tests: [TestLifecycle]
     uses: []
   - name: comparison
-    subject: what a restart costs, beside the official chart
+    subject: the outages of dead nodes and restarts, beside the official chart
+    breaksNodes: true
     defaultPeriods: true
     onRequest: true
-    tests: [TestRestartCost]
-    needs: [qdrant-root]
+    tests: [TestOutages]
+    needs: [nginx, qdrant-root]
     uses: []
   - name: soak
     subject: random disruptions, one after the other, for as long as you like

@@ -1,0 +1,233 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+const (
+	// oneOnEachNode also gives the servers the update slots of a production pod, which has one for each of its four CPUs.
+	oneOnEachNode = "{podAntiAffinity: hard, performance: {updateRateLimit: 4}}"
+	// outageRate is the number of writes, and of searches, that the stream sends in a second.
+	outageRate = 20
+	// outageOfADeadNode is what the suite allows. A client that is tied to the node has twice as much.
+	outageOfADeadNode = 25 * time.Second
+)
+
+// TestDeadNode: Given the default installation, and a client of its Service that does not retry; When the node dies that has a server and
+// the client's proxy; Then writes and searches fail for seconds, and none is lost. And either proxy finds the snapshots of the other.
+func TestDeadNode(t *testing.T) {
+	c := requireCluster(t)
+	requireNodeContainers(t, c)
+	requireImages(t, c, images.Nginx, images.Shepherd)
+	d := prepare(t, c)
+	d.installHardened(t, oneOnEachNode)
+
+	t.Run("snapshots_through_either_proxy", d.testSnapshotsThroughEitherProxy)
+	t.Run("with_a_server_and_the_proxy", func(t *testing.T) {
+		s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 1)
+		from, to := s.letNodeDie(t, s.busiestNode(t, (&proxied{deployment: d}).pods(t), "nginx"))
+		writes, searches := s.finish(t, from, to)
+		assert.LessOrEqual(t, writes.Outage, outageOfADeadNode, "writes")
+		assert.LessOrEqual(t, searches.Outage, outageOfADeadNode, "searches")
+	})
+}
+
+func requireNodeContainers(t *testing.T, c *cluster.Cluster) {
+	t.Helper()
+	if !c.NodesAreContainers() {
+		t.Skip("SKIP: a node can die only where nodes are this machine's containers; unset E2E_KUBECONFIG")
+	}
+}
+
+// snapshotScript takes the addresses of the two proxies. It makes several snapshots, so that no server is met by chance.
+const snapshotScript = `
+call() {
+  curl -sS --fail-with-body --cacert <(echo "$CA") -H "api-key: $KEY" -H 'Content-Type: application/json' \
+    --connect-to "q-qdrant-proxy:6333:$1:6333" "https://q-qdrant-proxy:6333/collections/snapshotted$2" "${@:3}"
+}
+set -e
+call "$1" '' -X PUT -d '{"vectors": {"size": 1, "distance": "Dot"}}' --retry 5 --retry-all-errors
+for _ in 1 2 3 4; do
+  name=$(call "$1" /snapshots -X POST | sed 's/.*"name":"\([^"]*\)".*/\1/')
+  [[ $(call "$2" /snapshots) = *"$name"* ]]
+  [ "$(call "$2" "/snapshots/$name" | wc -c)" -gt 1000 ]
+  call "$2" "/snapshots/$name" -X DELETE
+  [[ $(call "$1" /snapshots) != *"$name"* ]]
+  set -- "$2" "$1"
+done
+call "$1" '' -X DELETE
+`
+
+func (d *deployment) testSnapshotsThroughEitherProxy(t *testing.T) {
+	proxies := (&proxied{deployment: d}).pods(t)
+	require.Len(t, proxies, 2)
+	assert.NotEqual(t, proxies[0].Spec.NodeName, proxies[1].Spec.NodeName)
+	trust, err := d.cluster.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-qdrant-trust", metav1.GetOptions{})
+	require.NoError(t, err)
+	result, err := d.cluster.RunPod(t.Context(), d.namespace, k8s.PodOptions{
+		Image: images.Nginx, Labels: map[string]string{"qdrant-client": "true"},
+		Script: snapshotScript, Args: []string{proxies[0].Status.PodIP, proxies[1].Status.PodIP},
+		Env: []corev1.EnvVar{{Name: "CA", Value: trust.Data["ca.crt"]}, {Name: "KEY", Value: d.keys["api-key"]}},
+	})
+	require.NoError(t, err)
+	assert.Zero(t, result.ExitCode, result.Output)
+}
+
+// entrance is a Service of the release, as a client on a node that stays alive sees it.
+type entrance struct {
+	d          *deployment
+	rest, grpc string
+}
+
+// enterThrough opens node ports on a Service itself, so that its session affinity counts.
+func (d *deployment) enterThrough(t *testing.T, name string) entrance {
+	t.Helper()
+	patch := []byte(`{"spec": {"type": "NodePort"}}`)
+	service, err := d.cluster.CoreV1().Services(d.namespace).Patch(t.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{})
+	require.NoError(t, err)
+	targets := map[int32]string{}
+	for _, port := range service.Spec.Ports {
+		targets[port.Port], err = d.cluster.ControlPlaneTarget(t.Context(), port.NodePort)
+		require.NoError(t, err)
+	}
+	e := entrance{d: d, rest: "http://" + targets[6333], grpc: targets[6334]}
+	if d.tls != nil {
+		e.rest = "https://" + targets[6333]
+	}
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.EndpointsSettled, "the node port of "+name, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, timeouts.Look)
+		defer cancel()
+		_, err := clusterapi.NewWithHTTP(e.rest, d.keys["api-key"], ledger.Pool(d.tls)).Collections(ctx)
+		return err
+	}))
+	return e
+}
+
+func (e entrance) pooled(t *testing.T) ledger.REST {
+	t.Helper()
+	pool := ledger.Pool(e.d.tls)
+	t.Cleanup(pool.CloseIdleConnections)
+	return ledger.REST{URLs: []string{e.rest}, APIKey: e.d.keys["api-key"], Client: pool}
+}
+
+// outageScene is one client, whose stream writes to some collections with three replicas and a write consistency factor of 2.
+type outageScene struct {
+	d       *deployment
+	ledgers []*disruption
+}
+
+func (d *deployment) beginOutageScene(t *testing.T, client ledger.Transport, collections int) *outageScene {
+	t.Helper()
+	s := &outageScene{d: d}
+	var names []string
+	for i := range collections {
+		name := fmt.Sprintf("outage-%d", i)
+		createCollection(t, d.connect(t, d.keys["api-key"]), ledgerCollection(name, 3, 3, 2))
+		names = append(names, name)
+	}
+	for _, name := range names {
+		d.awaitActive(t, name, 3)
+	}
+	rate := float64(outageRate) / float64(collections)
+	for _, name := range names {
+		l, err := ledger.Start(t.Context(), ledger.Config{Stream: client, Collection: name, StreamWrites: rate, StreamSearches: rate})
+		require.NoError(t, err)
+		t.Cleanup(func() { l.Stop() })
+		s.ledgers = append(s.ledgers, &disruption{Ledger: l, d: d, collection: name, factor: 3})
+	}
+	s.awaitWrites(t)
+	s.ledgers[0].loseIfAsked(t)
+	return s
+}
+
+// awaitWrites waits for the writes of five seconds.
+func (s *outageScene) awaitWrites(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.ClusterFormed)
+	defer cancel()
+	require.NoError(t, s.ledgers[0].AwaitWrites(ctx, 5*outageRate/len(s.ledgers)))
+}
+
+// busiestNode returns the node of the pod that has logged most of the client's recent requests, or of the first if none logs them.
+func (s *outageScene) busiestNode(t *testing.T, pods []corev1.Pod, container string) string {
+	t.Helper()
+	busiest, most := pods[0], 0
+	recent := &corev1.PodLogOptions{Container: container, SinceSeconds: new(int64(3))}
+	for _, pod := range pods {
+		log, err := s.d.cluster.CoreV1().Pods(s.d.namespace).GetLogs(pod.Name, recent).DoRaw(t.Context())
+		require.NoError(t, err)
+		if requests := strings.Count(string(log), "\n"); requests > most {
+			busiest, most = pod, requests
+		}
+	}
+	t.Logf("pod %s on node %s has logged %d recent requests", busiest.Name, busiest.Spec.NodeName, most)
+	return busiest.Spec.NodeName
+}
+
+// letNodeDie returns when the node is back, with the times between which it was dead. It stays dead until Kubernetes has
+// noticed that, and the client has been served for a while since.
+func (s *outageScene) letNodeDie(t *testing.T, node string) (from, to time.Time) {
+	t.Helper()
+	from = time.Now()
+	revive, err := s.d.cluster.FreezeNode(t.Context(), node)
+	if revive != nil {
+		t.Cleanup(func() { assert.NoError(t, revive()) })
+	}
+	require.NoError(t, err)
+	require.NoError(t, s.d.cluster.WaitNode(t.Context(), node, false, timeouts.NodeReady))
+	s.awaitWrites(t)
+	s.awaitWrites(t)
+	to = time.Now()
+	require.NoError(t, revive())
+	return from, to
+}
+
+// finish waits until the cluster is whole, and requires that no write is lost. It returns the figures of the requests that fell due
+// between two times.
+func (s *outageScene) finish(t *testing.T, from, to time.Time) (writes, searches ledger.StreamFigures) {
+	t.Helper()
+	s.ledgers[0].awaitWhole(t, 3)
+	for _, x := range s.ledgers {
+		s.d.awaitActive(t, x.collection, 3)
+	}
+	for _, x := range s.ledgers {
+		x.Stop()
+	}
+	for _, x := range s.ledgers {
+		report := x.judge(t).Report
+		t.Logf("LEDGER %s: %s\n%s", t.Name(), report, report.ErrorSample())
+		ofWrites, ofSearches := x.StreamBetween(from, to)
+		writes = s.withShare(writes, ofWrites)
+		searches = s.withShare(searches, ofSearches)
+		dropCollection(t, s.d.connect(t, s.d.keys["api-key"]), x.collection)
+	}
+	t.Logf("OUTAGE %s, in %.0f s: writes %.2f s, the longest %.2f s; searches %.2f s", t.Name(),
+		to.Sub(from).Seconds(), writes.Outage.Seconds(), writes.Longest.Seconds(), searches.Outage.Seconds())
+	return writes, searches
+}
+
+// withShare adds the figures of one collection to those of the client.
+func (s *outageScene) withShare(sum, one ledger.StreamFigures) ledger.StreamFigures {
+	sum.Outage += one.Outage / time.Duration(len(s.ledgers))
+	sum.Longest = max(sum.Longest, one.Longest)
+	return sum
+}
