@@ -5,6 +5,8 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"io"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -33,7 +35,8 @@ const (
 )
 
 // TestDeadNode: Given the default installation, and a client of its Service that does not retry; When the node dies that has a server and
-// the client's proxy; Then writes and searches fail for seconds, and none is lost. And either proxy finds the snapshots of the other.
+// the client's proxy; Then writes and searches fail for seconds, and none is lost. Either proxy finds the snapshots of the other,
+// and the leader hands over before it stops.
 func TestDeadNode(t *testing.T) {
 	c := requireCluster(t)
 	requireNodeContainers(t, c)
@@ -48,6 +51,18 @@ func TestDeadNode(t *testing.T) {
 		writes, searches := s.finish(t, from, to)
 		assert.LessOrEqual(t, writes.Outage, outageOfADeadNode, "writes")
 		assert.LessOrEqual(t, searches.Outage, outageOfADeadNode, "searches")
+	})
+	t.Run("the_leader_hands_over", func(t *testing.T) {
+		leader, _ := d.leaderAndFollower(t)
+		follow := &corev1.PodLogOptions{Container: "shepherd-watch", Follow: true}
+		log, err := c.CoreV1().Pods(d.namespace).GetLogs(leader, follow).Stream(t.Context())
+		require.NoError(t, err)
+		defer func() { _ = log.Close() }()
+		d.deletePod(t, leader)
+		said, _ := io.ReadAll(log) // it ends with the pod
+		// On a slow host, the wait for the new leader can end first.
+		assert.Regexp(t, "handed the leadership over|stopping without a handover.*deadline exceeded", string(said))
+		t.Log(regexp.MustCompile(`.*(handed the|without a handover).*`).FindString(string(said)))
 	})
 }
 

@@ -112,12 +112,18 @@ func (d *deployment) startLedger(t *testing.T, config ledger.Config, factor int)
 	t.Cleanup(func() { l.Stop() })
 	x := &disruption{Ledger: l, d: d, collection: config.Collection, factor: factor, begin: time.Now()}
 	x.requireWrites(t, "before")
-	if os.Getenv(loseVariable) != "" {
-		id, err := x.Lose(t.Context())
-		require.NoError(t, err)
-		t.Logf("%s has taken away the write of id %d", loseVariable, id)
-	}
+	x.loseIfAsked(t)
 	return x
+}
+
+func (x *disruption) loseIfAsked(t *testing.T) {
+	t.Helper()
+	if os.Getenv(loseVariable) == "" {
+		return
+	}
+	id, err := x.Lose(t.Context())
+	require.NoError(t, err)
+	t.Logf("%s has taken away the write of id %d", loseVariable, id)
 }
 
 // createCollection creates a collection. A server waits 10 s for the consensus and then returns an error, although the cluster may
