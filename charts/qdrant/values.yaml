@@ -1530,8 +1530,8 @@ autoscaling:
   # @min: 1
   # @max: 100
   maxReplicas: 10
-  # -- Target CPU utilization of the server container, in percent of its request. null: ignore CPU. A target above 100
-  # that the CPU limit puts out of reach becomes 70 % of that limit.
+  # -- Target CPU of the server container, in percent of `resources.requests.cpu`; the autoscaler gets it in cores.
+  # null: ignore CPU. A target above 100 that the CPU limit puts out of reach becomes 70 % of that limit.
   # @type: integer|null
   # @min: 1
   targetCPUUtilizationPercentage: 70

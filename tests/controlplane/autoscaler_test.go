@@ -78,11 +78,11 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 				used["shepherd"] = busy(pod)["qdrant"]
 				return used
 			})
-			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 280))
+			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 2800))
 		}},
 		{"a_full_page_cache_does_not_make_it_grow", func(t *testing.T) {
 			d.use(t, cached)
-			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 10))
+			d.awaitAutoscaler(t, "no wish to change", unmoved(least, 100))
 			require.NoError(t, k8s.Steady(t.Context(), window+period, "three replicas", func(context.Context) error {
 				if n := replicas(record); n != least {
 					return fmt.Errorf("they are %d", n)
@@ -111,10 +111,10 @@ func TestTheAutoscalerFollowsTheLoad(t *testing.T) {
 		{"figures_of_a_few_pods_change_nothing", func(t *testing.T) {
 			now := replicas(record)
 			d.use(t, ofOrdinalsBelow(2, server("5600m", "1Gi")))
-			d.awaitAutoscaler(t, "the load of two pods alone is not enough", unmoved(now, 560))
+			d.awaitAutoscaler(t, "the load of two pods alone is not enough", unmoved(now, 5600))
 			// Pods without figures count as using the target. At two cores, all pods together would make it shrink.
 			d.use(t, ofOrdinalsBelow(2, server("2", "1Gi")))
-			d.awaitAutoscaler(t, "nor is their lower load", unmoved(now, 200))
+			d.awaitAutoscaler(t, "nor is their lower load", unmoved(now, 2000))
 			assert.Equal(t, now, replicas(record))
 		}},
 		{"it_grows_to_ten_and_no_further", func(t *testing.T) {
@@ -185,6 +185,24 @@ func TestWithoutShepherdTheAutoscalerOnlyGrows(t *testing.T) {
 	assert.IsNonDecreasing(t, values)
 }
 
+// TestTheAutoscalerGrowsUnderARaisedRequest: Given a release of values-prod whose CPU request is raised outside its values, as GKE Autopilot
+// does; When the servers are at their limit; Then the autoscaler adds pods.
+func TestTheAutoscalerGrowsUnderARaisedRequest(t *testing.T) {
+	t.Parallel()
+	d := install(t, namespace(t), "q", scenario(t, "values-prod.yaml", quick, `{shepherd: {enabled: false}, guard: {enabled: false}}`))
+	const raise = `{"spec": {"template": {"spec": {"containers": [{"name": "qdrant", "resources": {"requests": {"cpu": "2462m"}}}]}}}}`
+	_, err := suite.AppsV1().StatefulSets(d.namespace).Patch(t.Context(), d.fullname(), types.StrategicMergePatchType, []byte(raise), metav1.PatchOptions{})
+	require.NoError(t, err)
+	d.awaitReady(t, least)
+	for _, pod := range d.pods(t) {
+		require.Equal(t, "2462m", pod.Spec.Containers[0].Resources.Requests.Cpu().String())
+	}
+	record, err := suite.WatchReplicas(t.Context(), d.namespace, d.fullname())
+	require.NoError(t, err)
+	d.use(t, server("4", "1Gi"))
+	awaitReplicas(t, record, 4, most)
+}
+
 // requireDefaults holds what the server has stored of values-prod against the documentation of its values, `autoscaling.*`.
 func requireDefaults(t *testing.T, spec autoscalingv2.HorizontalPodAutoscalerSpec) {
 	t.Helper()
@@ -195,19 +213,17 @@ func requireDefaults(t *testing.T, spec autoscalingv2.HorizontalPodAutoscalerSpe
 			Policies:                   []autoscalingv2.HPAScalingPolicy{{Type: autoscalingv2.PodsScalingPolicy, Value: 1, PeriodSeconds: period}},
 		}
 	}
-	percent := func(name corev1.ResourceName, of int32) autoscalingv2.MetricSpec {
-		return autoscalingv2.MetricSpec{
-			Type: autoscalingv2.ContainerResourceMetricSourceType,
-			ContainerResource: &autoscalingv2.ContainerResourceMetricSource{
-				Name: name, Container: "qdrant",
-				Target: autoscalingv2.MetricTarget{Type: autoscalingv2.UtilizationMetricType, AverageUtilization: ptr.To(of)},
-			},
-		}
+	cpu := autoscalingv2.MetricSpec{
+		Type: autoscalingv2.ContainerResourceMetricSourceType,
+		ContainerResource: &autoscalingv2.ContainerResourceMetricSource{
+			Name: corev1.ResourceCPU, Container: "qdrant",
+			Target: autoscalingv2.MetricTarget{Type: autoscalingv2.AverageValueMetricType, AverageValue: ptr.To(resource.MustParse("2800m"))},
+		},
 	}
 	require.Equal(t, autoscalingv2.HorizontalPodAutoscalerSpec{
 		ScaleTargetRef: autoscalingv2.CrossVersionObjectReference{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "q-qdrant"},
 		MinReplicas:    ptr.To(least), MaxReplicas: most,
-		Metrics:  []autoscalingv2.MetricSpec{percent(corev1.ResourceCPU, 280)},
+		Metrics:  []autoscalingv2.MetricSpec{cpu},
 		Behavior: &autoscalingv2.HorizontalPodAutoscalerBehavior{ScaleUp: slowly(120, 300), ScaleDown: slowly(1800, 900)},
 	}, spec)
 }
@@ -296,16 +312,16 @@ func condition(hpa *autoscalingv2.HorizontalPodAutoscaler, kind autoscalingv2.Ho
 	return fmt.Errorf("%v", hpa.Status.Conditions)
 }
 
-// unmoved is the state of an autoscaler that sees this CPU utilization in percent, and wants n pods, the present number.
-func unmoved(n, percent int32) func(*autoscalingv2.HorizontalPodAutoscaler) error {
+// unmoved is the state of an autoscaler that sees this average of CPU, and wants n pods, the present number.
+func unmoved(n int32, millicores int64) func(*autoscalingv2.HorizontalPodAutoscaler) error {
 	return func(hpa *autoscalingv2.HorizontalPodAutoscaler) error {
 		for _, metric := range hpa.Status.CurrentMetrics {
 			seen := metric.ContainerResource
 			if seen == nil || seen.Name != corev1.ResourceCPU {
 				continue
 			}
-			if used := ptr.Deref(seen.Current.AverageUtilization, -1); used != percent || hpa.Status.DesiredReplicas != n {
-				return fmt.Errorf("it sees %d percent and wants %d", used, hpa.Status.DesiredReplicas)
+			if used := seen.Current.AverageValue.MilliValue(); used != millicores || hpa.Status.DesiredReplicas != n {
+				return fmt.Errorf("it sees %dm and wants %d", used, hpa.Status.DesiredReplicas)
 			}
 			return condition(hpa, autoscalingv2.AbleToScale, corev1.ConditionTrue, "ReadyForNewScale")
 		}

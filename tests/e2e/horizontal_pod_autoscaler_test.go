@@ -159,7 +159,7 @@ resources: {requests: {cpu: 200m, memory: 700Mi}}
 				return fmt.Errorf("it sees %d of 2 metrics", len(hpa.Status.CurrentMetrics))
 			}
 			for _, metric := range hpa.Status.CurrentMetrics {
-				if used := metric.ContainerResource.Current.AverageUtilization; used == nil || *used > 40 {
+				if showsLoad(metric.ContainerResource, "200m") {
 					return fmt.Errorf("%s still shows the load", metric.ContainerResource.Name)
 				}
 			}

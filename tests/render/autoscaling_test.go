@@ -24,14 +24,13 @@ func TestHorizontalPodAutoscaler(t *testing.T) {
 	assert.Equal(t, ptr.To[int32](3), spec.MinReplicas)
 	assert.EqualValues(t, 10, spec.MaxReplicas)
 
-	utilization := map[corev1.ResourceName]int32{}
-	for _, metric := range spec.Metrics {
-		require.Equal(t, autoscalingv2.ContainerResourceMetricSourceType, metric.Type, "what runs beside the server says nothing of its load")
-		assert.Equal(t, "qdrant", metric.ContainerResource.Container)
-		assert.Equal(t, autoscalingv2.UtilizationMetricType, metric.ContainerResource.Target.Type)
-		utilization[metric.ContainerResource.Name] = *metric.ContainerResource.Target.AverageUtilization
-	}
-	assert.Equal(t, map[corev1.ResourceName]int32{"cpu": 70}, utilization, "files in use count as memory, so a target for it would only make the cluster grow")
+	require.Len(t, spec.Metrics, 1, "files in use count as memory, so a target for it would only make the cluster grow")
+	metric := spec.Metrics[0]
+	require.Equal(t, autoscalingv2.ContainerResourceMetricSourceType, metric.Type, "what runs beside the server says nothing of its load")
+	assert.Equal(t, "qdrant", metric.ContainerResource.Container)
+	assert.Equal(t, corev1.ResourceCPU, metric.ContainerResource.Name)
+	assert.Equal(t, autoscalingv2.AverageValueMetricType, metric.ContainerResource.Target.Type)
+	assert.EqualValues(t, 350, cpuTarget(t, o), "70 % of 500m")
 
 	assert.Equal(t, ptr.To(autoscalingv2.DisabledPolicySelect), spec.Behavior.ScaleDown.SelectPolicy, "a peer that leaves takes its replicas along")
 	assert.Equal(t, []autoscalingv2.HPAScalingPolicy{{Type: autoscalingv2.PodsScalingPolicy, Value: 1, PeriodSeconds: 300}}, spec.Behavior.ScaleUp.Policies)
@@ -45,6 +44,7 @@ func TestHorizontalPodAutoscalerValues(t *testing.T) {
 			metrics := o.HorizontalPodAutoscaler(t, chart.Fullname).Spec.Metrics
 			require.Len(t, metrics, 1)
 			assert.Equal(t, corev1.ResourceMemory, metrics[0].ContainerResource.Name)
+			assert.Equal(t, autoscalingv2.MetricTarget{Type: autoscalingv2.UtilizationMetricType, AverageUtilization: ptr.To[int32](80)}, metrics[0].ContainerResource.Target)
 		}},
 		"how fast": {values: `autoscaling: {enabled: true, behavior: {scaleUp: {policies: [{type: Pods, value: 2, periodSeconds: 60}], stabilizationWindowSeconds: 0}}}`, want: func(t *testing.T, o chart.Objects) {
 			up := o.HorizontalPodAutoscaler(t, chart.Fullname).Spec.Behavior.ScaleUp

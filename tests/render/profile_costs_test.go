@@ -139,8 +139,7 @@ func BenchmarkLoadCPU(b *testing.B) {
 			}()
 			used, runnable := s.demand(time.Minute)
 			assert.NoError(b, <-loaded)
-			requests := objects.Server(b).Resources.Requests
-			b.ReportMetric(requests.Cpu().AsApproximateFloat64()*float64(cpuTarget(b, objects))/100, "target")
+			b.ReportMetric(float64(cpuTarget(b, objects))/1000, "target")
 			b.ReportMetric(used, "cores")
 			b.ReportMetric(runnable, "runnable")
 		})

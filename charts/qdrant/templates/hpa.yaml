@@ -21,8 +21,15 @@ spec:
         name: {{ first . }}
         container: qdrant
         target:
+          {{- $millicores := include "qdrant.millicores" ($.Values.resources.requests).cpu | int }}
+          {{- if and (eq (first .) "cpu") $millicores }}
+          {{- /* GKE Autopilot raises the request of a pod, which would put a percentage of it beyond the limit. */}}
+          type: AverageValue
+          averageValue: {{ div (mul $millicores (last . | int)) 100 | max 1 }}m
+          {{- else }}
           type: Utilization
           averageUtilization: {{ last . | int }}
+          {{- end }}
     {{- end }}
     {{- end }}
   behavior:
