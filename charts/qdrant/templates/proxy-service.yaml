@@ -13,6 +13,7 @@ spec:
   ports:
     {{- include "qdrant.service.clientPorts" (dict "root" . "proxy" true) | nindent 4 }}
     {{- if include "qdrant.proxy.measured" . }}
-    - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
+    {{- /* Before 1.33, Kubernetes does not find the port of a native sidecar by its name. */}}
+    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
     {{- end }}
 {{- end }}

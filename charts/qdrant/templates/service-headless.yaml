@@ -19,6 +19,7 @@ spec:
     {{- if .Values.metrics.enabled }}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
     {{- if .Values.shepherd.enabled }}
-    - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
+    {{- /* Before 1.33, Kubernetes does not find the port of a native sidecar by its name. */}}
+    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
     {{- end }}
     {{- end }}

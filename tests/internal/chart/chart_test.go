@@ -51,6 +51,7 @@ func TestViolationsAreFound(t *testing.T) {
 		"a monitor of a port that is not":    {"servicemonitor.yaml", "port: metrics", "port: other", `scrapes port "other"`},
 		"a monitor of other namespaces":      {"shepherd-servicemonitor.yaml", "  endpoints:", "  namespaceSelector: {matchNames: [default]}\n  endpoints:", "looks into other namespaces than its own"},
 		"a port that no container has":       {"service.yaml", "targetPort: grpc", "targetPort: other", `names the port "other"`},
+		"a sidecar's port by its name":       {"service-headless.yaml", "targetPort: 6338", "targetPort: shepherd", "of a native sidecar"},
 		"a policy for a port that is not":    {"networkpolicy.yaml", "port: 6336", "port: 7336", `names the port "7336"`},
 		"peers' port for clients":            {"service-loadbalancer.yaml", "port: 6334, targetPort: grpc", "port: 6335, targetPort: p2p", "has the peers' port"},
 		"clients of pods that are not ready": {"service-clients.yaml", "clusterIP: None", "clusterIP: None\n  publishNotReadyAddresses: true", "not ready"},

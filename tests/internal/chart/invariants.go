@@ -364,8 +364,10 @@ func (f *findings) servicePorts(o Objects, object Object, service *corev1.Servic
 	if service.Spec.PublishNotReadyAddresses && !peers {
 		f.addf(object, "sends clients to pods that are not ready")
 	}
+	selected := selectedBy(o, selectorOf(service))
 	for _, port := range service.Spec.Ports {
-		f.pointsAtPort(selectedBy(o, selectorOf(service)), object, &port.TargetPort)
+		f.pointsAtPort(selected, object, &port.TargetPort)
+		f.numbersPortOfSidecar(selected, object, port.TargetPort)
 		if (port.Port == p2pPort || port.TargetPort.IntValue() == p2pPort || port.TargetPort.String() == "p2p") && !peers {
 			f.addf(object, "has the peers' port, which asks for no key")
 		}
@@ -380,6 +382,18 @@ func (f *findings) pointsAtPort(workloads []workload, object Object, port *intst
 	for _, w := range workloads {
 		if !slices.ContainsFunc(w.containers(), func(c corev1.Container) bool { return hasPort(c, *port) }) {
 			f.addf(object, "names the port %q, which no container of %s has", port.String(), w.object.ID())
+		}
+	}
+}
+
+// numbersPortOfSidecar: before 1.33, Kubernetes leaves a port out of the endpoints if only a native sidecar has its name.
+func (f *findings) numbersPortOfSidecar(workloads []workload, object Object, port intstr.IntOrString) {
+	if port.Type == intstr.Int {
+		return
+	}
+	for _, w := range workloads {
+		if slices.ContainsFunc(w.pod.InitContainers, func(c corev1.Container) bool { return hasPort(c, port) }) {
+			f.addf(object, "names the port %q of a native sidecar of %s, which needs its number", port.String(), w.object.ID())
 		}
 	}
 }
