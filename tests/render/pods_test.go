@@ -153,6 +153,10 @@ func TestNodesCanBeRemoved(t *testing.T) {
 		o := chart.Render(t, values+"\n")
 		assert.Equal(t, want, o.StatefulSet(t, chart.Fullname).Spec.Template.Annotations[annotation])
 	}
+	for values, want := range map[string]string{"": "tmp", `podAnnotations: {` + annotation + `: mine}`: "tmp,mine"} {
+		o := chart.Render(t, values, chart.DefaultInstallation())
+		assert.Equal(t, want, o.Deployment(t, "q-qdrant-proxy").Spec.Template.Annotations[annotation])
+	}
 	// Snapshots without a claim are worth something.
 	o := chart.Render(t, `persistence: {snapshots: {enabled: false}}`)
 	assert.NotContains(t, o.StatefulSet(t, chart.Fullname).Spec.Template.Annotations[annotation], "snapshots")

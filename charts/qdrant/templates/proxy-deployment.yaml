@@ -17,6 +17,9 @@ spec:
       {{- $metadata := include "qdrant.helper.metadata" (dict "root" . "labels" "qdrant.proxy.selectorLabels" "proxy" true "port" (include "qdrant.proxy.measured" . | empty | ternary 0 6338)) | fromYaml }}
       {{- /* nginx reads its configuration only when it starts. */}}
       {{- $_ := set $metadata "annotations" (merge (dict "checksum/config" (include "qdrant.proxy.config" . | sha256sum)) ($metadata.annotations | default dict)) }}
+      {{- /* The cluster autoscaler keeps the node of an emptyDir that is not listed. podAnnotations may list others. */}}
+      {{- $evictable := "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" }}
+      {{- $_ := set $metadata.annotations $evictable (list "tmp" (get $metadata.annotations $evictable) | compact | join ",") }}
       {{- with .Values.standby.role }}{{ $_ := set $metadata.labels "qdrant-shepherd.io/role" . }}{{ end }}
       {{- toYaml $metadata | nindent 6 }}
     spec:
