@@ -339,6 +339,15 @@ func TestDashboards(t *testing.T) {
 	assert.False(t, chart.Render(t, ``).Has("ConfigMap", "q-qdrant-dashboards"))
 }
 
+func TestTheDashboardBeginsWithTheDefaultDataSource(t *testing.T) {
+	t.Parallel()
+	entries := chart.Render(t, `metrics: {dashboard: {enabled: true}}`).ConfigMap(t, "q-qdrant-dashboards").Data
+	variables, _ := chart.At(board(t, entries["qdrant-test.q-qdrant.qdrant-overview.json"]), "templating.list")
+	require.NotEmpty(t, variables)
+	want := map[string]any{"type": "datasource", "current": map[string]any{"text": "default", "value": "default"}}
+	assert.Subset(t, variables.([]any)[0], want)
+}
+
 // board decodes a dashboard.
 func board(t *testing.T, text string) map[string]any {
 	t.Helper()

@@ -29,7 +29,7 @@ func JSON() ([]byte, error) {
 		Tooltip(dashboard.DashboardCursorSyncCrosshair).Refresh("30s").Time("now-1h", "now")
 
 	// The chart turns namespace and job into constants too, and gives all four the values of its release.
-	board.WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus")).
+	board.WithVariable(datasourceVariable()).
 		WithVariable(labelVariable("namespace", "Namespace", `name="qdrant"`).AllValue(".*")).
 		WithVariable(labelVariable("job", "Job", `name="qdrant", namespace=~"$namespace"`)).
 		WithVariable(labelVariable("instance", "Instance", `name="qdrant", RELEASE`).AllValue(".*")).
@@ -66,6 +66,13 @@ func (r row) panel() *dashboard.RowBuilder {
 		panel.WithPanel(g.panel())
 	}
 	return panel
+}
+
+// datasourceVariable begins with Grafana's default. Without a choice, Grafana takes the first, which may lack the metrics.
+func datasourceVariable() *dashboard.DatasourceVariableBuilder {
+	name := dashboard.StringOrArrayOfString{String: new("default")}
+	return dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").
+		Current(dashboard.VariableOption{Text: name, Value: name})
 }
 
 func labelVariable(name, title, matchers string) *dashboard.QueryVariableBuilder {
