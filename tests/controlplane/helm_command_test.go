@@ -20,7 +20,7 @@ import (
 
 // helmCommand runs a Helm of bin/ on the release q. These tests do without terratest, which would add the AWS SDK to
 // what they compile.
-type helmCommand struct{ program, namespace string }
+type helmCommand struct{ program, kubeconfig, namespace string }
 
 func newHelmCommand(t *testing.T, name, namespace string) helmCommand {
 	t.Helper()
@@ -28,7 +28,7 @@ func newHelmCommand(t *testing.T, name, namespace string) helmCommand {
 	if err != nil {
 		t.Skipf("SKIP: %s is not in bin/; run: make tools", name)
 	}
-	return helmCommand{program: program, namespace: namespace}
+	return helmCommand{program: program, kubeconfig: suite.plane.Kubeconfig, namespace: namespace}
 }
 
 // try returns what the command prints. Its error has Helm's message.
@@ -36,7 +36,7 @@ func (h helmCommand) try(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Helm)
 	defer cancel()
-	command := exec.CommandContext(ctx, h.program, slices.Concat(args, []string{"--kubeconfig", suite.plane.Kubeconfig, "--namespace", h.namespace})...)
+	command := exec.CommandContext(ctx, h.program, slices.Concat(args, []string{"--kubeconfig", h.kubeconfig, "--namespace", h.namespace})...)
 	home := t.TempDir()
 	command.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)
 	var complaint strings.Builder

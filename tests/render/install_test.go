@@ -11,13 +11,10 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/qdrant-shepherd/shepherd/internal/helmvalues"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/preflight"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart/helm4"
 )
@@ -43,31 +40,6 @@ func TestEveryProfileRendersFromAClone(t *testing.T) {
 			clone := chart.Render(t, "", chart.Over(chart.Layers(file)...))
 			assert.Subset(t, clone.IDs(), chart.Render(t, "", chart.Scenario(file)).IDs())
 		})
-	}
-}
-
-func TestThePreflightAsksForThePermissionsOfEveryObject(t *testing.T) {
-	t.Parallel()
-	all := []scenario{{name: "everything", values: everything}}
-	for _, file := range []string{"values-dev.yaml", "values-hardened.yaml"} {
-		all = append(all, scenario{name: file, options: []chart.Option{chart.Scenario(file)}})
-	}
-	for _, s := range all {
-		values := chart.Values(t, s.values)
-		if s.options != nil {
-			values = chart.Values(t, "", chart.Layers(s.name)...)
-		}
-		for _, object := range chart.Render(t, s.values, s.options...).All {
-			resource, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Kind: object.Kind})
-			report, err := preflight.Check(values, preflight.Cluster{
-				Denied:          []string{resource.Resource},
-				Groups:          []string{"monitoring.coreos.com", "snapshot.storage.k8s.io"},
-				Drivers:         preflight.List[storagev1.CSIDriver]{Err: assert.AnError},
-				SnapshotClasses: preflight.List[preflight.SnapshotClass]{Err: assert.AnError},
-			})
-			require.NoError(t, err)
-			assert.Contains(t, report.Text(), "you may not create", "%s: %s", s.name, object.ID())
-		}
 	}
 }
 

@@ -89,11 +89,11 @@ func reportProgress() (stop func()) {
 // plan changes nothing.
 func (i installer) plan(ctx context.Context) (plan, error) {
 	fmt.Printf("Preflight in the context %s\n", i.cluster.name)
-	cluster, err := preflight.Observe(ctx, i.cluster.api, i.namespace, i.release)
-	if err != nil {
-		return plan{}, err
-	}
 	p, err := i.chooseValues(ctx)
+	if err != nil {
+		return p, err
+	}
+	cluster, err := preflight.Observe(ctx, i.cluster.api, i.namespace, i.release, p.values)
 	if err != nil {
 		return p, err
 	}

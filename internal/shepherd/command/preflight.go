@@ -39,7 +39,7 @@ func (o *preflightOptions) run(ctx context.Context, s *session, _ []string) erro
 	for _, warning := range preflight.IgnoredParts(o.files...) {
 		_, _ = fmt.Fprintln(s.Err, "WARNING:", warning)
 	}
-	cluster, err := observeForPreflight(ctx, cmp.Or(s.kubectl, &o.kubectlFlags))
+	cluster, err := observeForPreflight(ctx, cmp.Or(s.kubectl, &o.kubectlFlags), values)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (o *preflightOptions) run(ctx context.Context, s *session, _ []string) erro
 	return nil
 }
 
-func observeForPreflight(ctx context.Context, kubectl *kubectlFlags) (preflight.Cluster, error) {
+func observeForPreflight(ctx context.Context, kubectl *kubectlFlags, values preflight.Values) (preflight.Cluster, error) {
 	loader := kubectl.loader()
 	config, err := loader.ClientConfig()
 	if err != nil {
@@ -75,7 +75,7 @@ func observeForPreflight(ctx context.Context, kubectl *kubectlFlags) (preflight.
 	}
 	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
 	defer cancel()
-	return preflight.Observe(ctx, api, namespace, cmp.Or(kubectl.release, "q"))
+	return preflight.Observe(ctx, api, namespace, cmp.Or(kubectl.release, "q"), values)
 }
 
 // writeFittedValues repeats the warnings on standard error, because standard output goes into a file.

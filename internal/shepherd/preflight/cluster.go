@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
+	"golang.org/x/sync/errgroup"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -14,6 +16,9 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/kubernetes"
 )
+
+// concurrentReviews keeps more than a hundred access reviews short on a distant cluster.
+const concurrentReviews = 8
 
 // List has the objects of one resource, or the reason why the user cannot see them.
 type List[T any] struct {
@@ -48,8 +53,8 @@ type Cluster struct {
 	MetricsErr error
 	// ClusterAutoscaler is true if the cluster autoscaler has published its status.
 	ClusterAutoscaler bool
-	// Denied are the resources that the user may not create.
-	Denied []string
+	// Denied are those of Rights that the user lacks.
+	Denied []Right
 
 	Namespaces      List[corev1.Namespace]
 	Nodes           List[corev1.Node]
@@ -63,7 +68,12 @@ type Cluster struct {
 }
 
 // Observe reads the cluster. Its only other requests are access reviews, which the API server does not store.
-func Observe(ctx context.Context, api kubernetes.Interface, namespace, release string) (Cluster, error) {
+// The values say in which other namespaces the release has objects.
+func Observe(ctx context.Context, api kubernetes.Interface, namespace, release string, values Values) (Cluster, error) {
+	settings, err := values.Settings()
+	if err != nil {
+		return Cluster{}, err
+	}
 	var server version.Info
 	if err := get(ctx, api, "/version", &server); err != nil {
 		return Cluster{}, fmt.Errorf("asking the API server for its version: %w", err)
@@ -72,7 +82,7 @@ func Observe(ctx context.Context, api kubernetes.Interface, namespace, release s
 	if err := get(ctx, api, "/apis", &groups); err != nil {
 		return Cluster{}, fmt.Errorf("listing the API groups: %w", err)
 	}
-	denied, err := deniedResources(ctx, api, namespace)
+	denied, err := deniedRights(ctx, api, Rights(settings, namespace))
 	if err != nil {
 		return Cluster{}, err
 	}
@@ -134,23 +144,39 @@ func list[T any](ctx context.Context, api kubernetes.Interface, path string) Lis
 	}
 }
 
-func deniedResources(ctx context.Context, api kubernetes.Interface, namespace string) ([]string, error) {
-	var denied []string
-	for _, r := range resources(Settings{}) {
-		attributes := &authorizationv1.ResourceAttributes{Verb: "create", Group: r.group, Resource: r.name}
-		if !r.clusterScoped {
-			attributes.Namespace = namespace
-		}
-		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: attributes}}
-		answer, err := api.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
-		if err != nil {
-			return nil, fmt.Errorf("asking whether you may create %s: %w", r.name, err)
-		}
-		if !answer.Status.Allowed {
-			denied = append(denied, r.name)
+func deniedRights(ctx context.Context, api kubernetes.Interface, rights []Right) ([]Right, error) {
+	allowed := make([]bool, len(rights))
+	reviews, ctx := errgroup.WithContext(ctx)
+	reviews.SetLimit(concurrentReviews)
+	for i, right := range rights {
+		reviews.Go(func() (err error) {
+			allowed[i], err = isAllowed(ctx, api, right)
+			return err
+		})
+	}
+	if err := reviews.Wait(); err != nil {
+		return nil, err
+	}
+	var denied []Right
+	for i, right := range rights {
+		if !allowed[i] {
+			denied = append(denied, right)
 		}
 	}
 	return denied, nil
+}
+
+func isAllowed(ctx context.Context, api kubernetes.Interface, right Right) (bool, error) {
+	resource, subresource, _ := strings.Cut(right.Resource, "/")
+	attributes := &authorizationv1.ResourceAttributes{
+		Verb: right.Verb, Group: right.Group, Resource: resource, Subresource: subresource, Namespace: right.Namespace,
+	}
+	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: attributes}}
+	answer, err := api.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+	if err != nil {
+		return false, fmt.Errorf("asking whether you may %s %s: %w", right.Verb, right.Resource, err)
+	}
+	return answer.Status.Allowed, nil
 }
 
 func (c Cluster) serves(groups ...string) bool {

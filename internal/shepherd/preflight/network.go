@@ -42,6 +42,25 @@ func checkMesh(s Settings, c Cluster) *Finding {
 	return finding(Met, "%s is installed", provider)
 }
 
+// checkIPFamily goes by the Service of the API server, which has the first family of the cluster. Probes use that one.
+func checkIPFamily(s Settings, c Cluster) *Finding {
+	dualStack := strings.HasSuffix(s.Service.IPFamilyPolicy, "DualStack")
+	switch {
+	case dualStack || len(s.Service.IPFamilies) > 0:
+		return nil
+	case c.Services.Err != nil:
+		return finding(Unknown, "you may not list the Services; if the cluster has only IPv6, set service.ipFamilies to [IPv6]")
+	case slices.ContainsFunc(c.Services.Items, isAPIServerOnIPv6):
+		return finding(Unmet, "the cluster uses IPv6, and the pods would listen on IPv4 alone").set("service.ipFamilies", []any{"IPv6"})
+	}
+	return nil
+}
+
+func isAPIServerOnIPv6(service corev1.Service) bool {
+	isAPIServer := service.Namespace == corev1.NamespaceDefault && service.Name == "kubernetes"
+	return isAPIServer && slices.Index(service.Spec.IPFamilies, corev1.IPv6Protocol) == 0
+}
+
 func checkLoadBalancer(s Settings, c Cluster) *Finding {
 	if !s.LoadBalancer.Enabled {
 		return nil

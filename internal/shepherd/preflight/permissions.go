@@ -1,87 +1,140 @@
 package preflight
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
-// apiResource is a kind of object that the chart can create.
-type apiResource struct {
-	group, name   string
-	clusterScoped bool
-	needed        bool
+// denied returns a finding that asks for the rights of the rules, or nil if the user has them all.
+func (c Cluster) denied(rules []rule) *Finding {
+	lacking := c.lacks(rules...)
+	if len(lacking) == 0 {
+		return nil
+	}
+	found := finding(Unmet, "you may not %s", describeRights(lacking, c.Namespace)).remedy("ask for the permissions")
+	found.Rights = lacking
+	return found
 }
 
-// resources lists all that the chart can create. A render test compares them with the objects of each profile.
-func resources(s Settings) []apiResource {
-	const rbac, admission = "rbac.authorization.k8s.io", "admissionregistration.k8s.io"
-	const monitoring, gateway = "monitoring.coreos.com", "gateway.networking.k8s.io"
-	hooks := s.Shepherd.Enabled || s.Auth.Generate
-	readsNodes := s.Shepherd.Enabled && (s.Rebalance.ReadNodeZones || s.Recovery.ReplaceLostNodes)
-	return []apiResource{
-		{name: "configmaps", needed: true},
-		{name: "pods", needed: true},
-		{name: "secrets", needed: true},
-		{name: "serviceaccounts", needed: true},
-		{name: "services", needed: true},
-		{group: "apps", name: "statefulsets", needed: true},
-		{group: "policy", name: "poddisruptionbudgets", needed: true},
-		{group: "apps", name: "deployments", needed: s.Shepherd.Enabled || s.Proxy.Enabled},
-		{group: "autoscaling", name: "horizontalpodautoscalers", needed: s.Autoscaling.Enabled},
-		{group: "batch", name: "jobs", needed: hooks},
-		{group: "batch", name: "cronjobs", needed: s.Backup.Enabled || s.VolumeSnapshots.Enabled},
-		{group: "coordination.k8s.io", name: "leases", needed: s.Shepherd.Enabled},
-		{group: "networking.k8s.io", name: "networkpolicies", needed: s.NetworkPolicy.Enabled},
-		{group: "networking.k8s.io", name: "ingresses", needed: s.Ingress.Enabled || s.Ingress.GRPC.Enabled},
-		{group: rbac, name: "roles", needed: hooks},
-		{group: rbac, name: "rolebindings", needed: hooks},
-		{group: monitoring, name: "servicemonitors", needed: s.Metrics.ServiceMonitor.Enabled},
-		{group: monitoring, name: "podmonitors", needed: s.Metrics.PodMonitor.Enabled},
-		{group: monitoring, name: "prometheusrules", needed: s.Metrics.PrometheusRule.Enabled},
-		{group: gateway, name: "httproutes", needed: s.Gateway.HTTPRoute.Enabled},
-		{group: gateway, name: "grpcroutes", needed: s.Gateway.GRPCRoute.Enabled},
-		{group: gateway, name: "backendtlspolicies", needed: s.Gateway.BackendTLSPolicy.Enabled},
-		{group: "cert-manager.io", name: "certificates", needed: s.TLS.Issuer == "certManager"},
-		{group: "networking.istio.io", name: "destinationrules", needed: s.Mesh.Provider == "istio"},
-		{group: "storage.k8s.io", name: "storageclasses", clusterScoped: true, needed: s.StorageClass.Create},
-		{group: "snapshot.storage.k8s.io", name: "volumesnapshotclasses", clusterScoped: true, needed: s.createsSnapshotClass()},
-		{group: rbac, name: "clusterroles", clusterScoped: true, needed: readsNodes},
-		{group: rbac, name: "clusterrolebindings", clusterScoped: true, needed: readsNodes},
-		{group: admission, name: "validatingadmissionpolicies", clusterScoped: true, needed: s.Guard.Enabled},
-		{group: admission, name: "validatingadmissionpolicybindings", clusterScoped: true, needed: s.Guard.Enabled},
-		{name: "namespaces", clusterScoped: true},
+// describeRights has a phrase for each verb and place. It leaves out the namespace of the release.
+func describeRights(rights []Right, namespace string) string {
+	type phrase struct{ verb, namespace string }
+	var order []phrase
+	resources := map[phrase][]string{}
+	for _, right := range rights {
+		p := phrase{right.Verb, right.Namespace}
+		if !slices.Contains(order, p) {
+			order = append(order, p)
+		}
+		resources[p] = append(resources[p], right.Resource)
 	}
+	var texts []string
+	for _, p := range order {
+		place := " in the namespace " + p.namespace
+		switch p.namespace {
+		case clusterWide:
+			place = " cluster-wide"
+		case namespace:
+			place = ""
+		}
+		texts = append(texts, fmt.Sprintf("%s %s%s", p.verb, strings.Join(resources[p], ", "), place))
+	}
+	return strings.Join(texts, "; ")
+}
+
+// checkClassRights leaves the choice of another class to checkClasses, if the user can see the classes.
+func checkClassRights(s Settings, c Cluster) *Finding {
+	found := c.denied(classRules(s, c))
+	if found == nil {
+		return nil
+	}
+	found.set("storageClass.create", false)
+	if c.Classes.Err == nil {
+		return found
+	}
+	for key, v := range s.volumes() {
+		if v.StorageClass != nil && *v.StorageClass == s.StorageClass.Name {
+			found.set("persistence."+key+".storageClass", nil).
+				turnsOff("encrypted volumes, unless the default class encrypts; without a default class, the claims stay Pending")
+		}
+	}
+	return found
+}
+
+// checkSnapshotRights leaves a cluster without the API to checkSnapshots, because no right would help there.
+func checkSnapshotRights(s Settings, c Cluster) *Finding {
+	if !c.serves(snapshotGroup) {
+		return nil
+	}
+	if len(c.lacks(snapshotRules(s, c)...)) > 0 {
+		return withoutSnapshots(c.denied(slices.Concat(snapshotRules(s, c), snapshotClassRules(s))))
+	}
+	found := c.denied(snapshotClassRules(s))
+	if found == nil {
+		return nil
+	}
+	found.set("volumeSnapshots.createClass", false)
+	if c.SnapshotClasses.Err != nil {
+		found.turnsOff("volume snapshots, unless their driver has a default VolumeSnapshotClass")
+	}
+	return found
+}
+
+func checkMonitorRights(s Settings, c Cluster) *Finding {
+	found := c.denied(monitorRules(s, c))
+	if found == nil {
+		return nil
+	}
+	for _, object := range monitoredObjects(s) {
+		resource := strings.ToLower(object.key) + "s"
+		if slices.ContainsFunc(found.Rights, func(right Right) bool { return right.Resource == resource }) {
+			found.set("metrics."+object.key+".enabled", false)
+		}
+	}
+	return found.turnsOff("monitoring and alerts")
 }
 
 func checkGuard(s Settings, c Cluster) *Finding {
 	if !s.Guard.Enabled {
 		return nil
 	}
-	if !slices.Contains(c.Denied, "validatingadmissionpolicies") && !slices.Contains(c.Denied, "validatingadmissionpolicybindings") {
+	found := c.denied(guardRules(s))
+	if found == nil {
 		return finding(Met, "you may create those of the guard")
 	}
-	return finding(Unmet, "you may not create those of the guard").remedy("ask for the permission").
-		set("guard.enabled", false).turnsOff("the guard, which refuses unsafe scale-downs")
+	found.set("guard.enabled", false).turnsOff("the guard, which refuses unsafe scale-downs")
+	// The chart refuses both without the guard.
+	if s.Recovery.DeleteClaims {
+		found.set("recovery.deleteClaims", false).set("recovery.replaceLostNodes", false).
+			turnsOff("the guard, which refuses unsafe scale-downs, and the replacement of peers")
+	}
+	return found
+}
+
+func checkNodeRights(s Settings, c Cluster) *Finding {
+	found := c.denied(nodeRules(s, c))
+	if found == nil {
+		return nil
+	}
+	var lost []string
+	if s.Rebalance.ReadNodeZones {
+		found.set("rebalance.readNodeZones", false)
+		lost = append(lost, "the spread of replicas over zones before Kubernetes 1.35")
+	}
+	if s.Recovery.ReplaceLostNodes {
+		found.set("recovery.replaceLostNodes", false)
+		lost = append(lost, "the replacement of peers on lost nodes")
+	}
+	return found.turnsOff(strings.Join(lost, ", and "))
 }
 
 func checkPermissions(s Settings, c Cluster) *Finding {
-	_, hasNamespace := c.namespace(c.Namespace)
-	_, hasClass := c.class(s.StorageClass.Name)
-	_, hasScratchClass := c.class(s.StorageClass.Name + "-scratch")
-	var denied []string
-	for _, r := range resources(s) {
-		switch r.name {
-		case "namespaces":
-			r.needed = !hasNamespace && c.Namespaces.Err == nil
-		case "storageclasses":
-			r.needed = r.needed && !hasClass || s.createsScratchClass(c) && !hasScratchClass
-		}
-		if r.needed && slices.Contains(c.Denied, r.name) {
-			denied = append(denied, r.name)
-		}
+	if found := c.denied(releaseRules(s, c)); found != nil {
+		return found.remedy("ask for the permissions, or let an administrator install")
 	}
-	if len(denied) > 0 {
-		return finding(Unmet, "you may not create %s", strings.Join(denied, ", ")).remedy("ask for the permissions, or let an administrator install")
+	if len(s.ExtraObjects) > 0 {
+		return finding(Unknown, "you may create the objects of the chart, but those of extraObjects are not checked")
 	}
 	return finding(Met, "you may create the objects of the release")
 }

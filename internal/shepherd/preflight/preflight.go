@@ -30,6 +30,8 @@ type Finding struct {
 	Detail string `json:"detail"`
 	// Remedy is a change of the cluster that meets the need.
 	Remedy string `json:"remedy,omitempty"`
+	// Rights are those that the user lacks for the need.
+	Rights []Right `json:"rights,omitempty"`
 	// Values fit the release to the cluster as it is.
 	Values Values `json:"values,omitempty"`
 	// TurnsOff names the protection that Values give up.
@@ -70,21 +72,26 @@ var checks = []struct {
 	{"zones", checkZones},
 	{"node upgrades", checkNodeUpgrades},
 	{"CSI driver", checkDriver},
+	{"class permissions", checkClassRights},
 	{"storage class", checkClasses},
 	{"scratch volume", checkScratchVolume},
 	{"disk quota", checkDiskQuota},
 	{"volume expansion", checkExpansion},
+	{"snapshot permissions", checkSnapshotRights},
 	{"volume snapshots", checkSnapshots},
 	{"backup identity", checkBackupIdentity},
 	{"metrics-server", checkMetricsServer},
 	{"Prometheus operator", checkOperator},
+	{"monitor permissions", checkMonitorRights},
 	{"Prometheus selectors", checkSelectors},
 	{"Prometheus access", checkScrapers},
+	{"IP family", checkIPFamily},
 	{"service mesh", checkMesh},
 	{"load balancer", checkLoadBalancer},
 	{"network policies", checkPolicies},
 	{"other APIs", checkAPIs},
 	{"admission policies", checkGuard},
+	{"node permissions", checkNodeRights},
 	{"permissions", checkPermissions},
 }
 
@@ -127,7 +134,7 @@ func (r Report) Fits() bool {
 func (r Report) WithoutValues() Report {
 	var report Report
 	for _, f := range r.Findings {
-		report.Findings = append(report.Findings, Finding{Need: f.Need, Status: f.Status, Detail: f.Detail, Remedy: f.Remedy})
+		report.Findings = append(report.Findings, Finding{Need: f.Need, Status: f.Status, Detail: f.Detail, Remedy: f.Remedy, Rights: f.Rights})
 	}
 	return report
 }

@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -85,7 +86,8 @@ func TestACompleteClusterMeetsEveryNeed(t *testing.T) {
 		assert.Equal(t, want, f.Status, f)
 		assert.Nil(t, f.Values, f)
 	}
-	assert.Len(t, report.Findings, len(checks)-5, "all but the CPU target, node upgrades, the scratch volume, backup identity and other APIs")
+	assert.Len(t, report.Findings, len(checks)-10,
+		"all but the CPU target, node upgrades, the scratch volume, backup identity, the IP family, other APIs and four of permissions")
 }
 
 const (
@@ -104,6 +106,20 @@ const (
 
 func identityOf(provider string) string {
 	return "backup: {enabled: true, store: {cloudIdentity: true, provider: " + provider + "}}"
+}
+
+// denying returns the field of a cluster whose user lacks a right, and may grant only those that the user holds.
+func denying(verb, group, resource, namespace string) string {
+	const right = "{verb: %s, group: '%s', resource: %s, namespace: '%s'}"
+	lacking := []string{fmt.Sprintf(right, verb, group, resource, namespace), fmt.Sprintf(right, "escalate", rbacGroup, "clusterroles", "")}
+	if namespace != "" {
+		lacking = append(lacking, fmt.Sprintf(right, "escalate", rbacGroup, "roles", namespace))
+	}
+	return "denied: [" + strings.Join(lacking, ", ") + "]\n"
+}
+
+func apiServerOn(families string) string {
+	return "services: {items: [{metadata: {name: kubernetes, namespace: default}, spec: {ipFamilies: [" + families + "]}}]}"
 }
 
 var findings = map[string]struct {
@@ -203,7 +219,8 @@ var findings = map[string]struct {
 		cluster: onGKE, need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {createClass: true}",
 	},
 	"no right to create a snapshot class": {
-		cluster: onGKE + "denied: [volumesnapshotclasses]", need: "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots",
+		cluster: onGKE + denying("create", snapshotGroup, "volumesnapshotclasses", ""),
+		need:    "volume snapshots", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots",
 	},
 	"verifications without a default class": {values: "{" + verifying + "}", need: "scratch volume", status: Met},
 	"verifications without any class":       {values: "{storageClass: {create: false}, " + verifying + "}", need: "scratch volume", status: Unmet},
@@ -252,12 +269,60 @@ var findings = map[string]struct {
 	},
 	"no cert-manager": {values: "tls: {issuer: certManager}", need: "other APIs", status: Unmet},
 
+	"IPv6":                 {cluster: apiServerOn("IPv6"), need: "IP family", status: Unmet, fitted: "service: {ipFamilies: [IPv6]}"},
+	"IPv6 with dual stack": {cluster: apiServerOn("IPv6"), values: "service: {ipFamilyPolicy: PreferDualStack}", need: "IP family"},
+	"IPv4 before IPv6":     {cluster: apiServerOn("IPv4, IPv6"), need: "IP family"},
+
 	"no admission policies": {
-		cluster: "denied: [validatingadmissionpolicies]", need: "admission policies", status: Unmet, fitted: "guard: {enabled: false}", turnsOff: "the guard",
+		cluster: denying("create", "admissionregistration.k8s.io", "validatingadmissionpolicies", ""),
+		need:    "admission policies", status: Unmet, fitted: "guard: {enabled: false}", turnsOff: "the guard",
 	},
-	"no roles":                      {cluster: "denied: [roles]", need: "permissions", status: Unmet},
-	"no new namespace":              {cluster: "denied: [namespaces]", need: "permissions", status: Unmet},
-	"a permission that is not used": {cluster: "denied: [ingresses, clusterroles]", need: "permissions", status: Met},
+	"no parameters of policies": {
+		cluster: denying("get", "apps", "statefulsets", ""), values: "recovery: {deleteClaims: true}", need: "admission policies", status: Unmet,
+		fitted: "{guard: {enabled: false}, recovery: {deleteClaims: false, replaceLostNodes: false}}", turnsOff: "the replacement of peers",
+	},
+	"no new class": {
+		cluster: denying("create", "storage.k8s.io", "storageclasses", ""), need: "class permissions", status: Unmet, fitted: "storageClass: {create: false}",
+	},
+	"another class in its place": {
+		cluster: denying("create", "storage.k8s.io", "storageclasses", "") + localPath, need: "storage class", status: Unmet,
+		fitted: "persistence: {data: {storageClass: local}, snapshots: {storageClass: local}}", turnsOff: "encrypted volumes",
+	},
+	"no new class where one exists": {
+		cluster: denying("create", "storage.k8s.io", "storageclasses", "") + "classes: {items: [{metadata: {name: qdrant-fast}, provisioner: ebs.csi.aws.com}]}",
+		values:  "storageClass: {parameters: null}", need: "class permissions",
+	},
+	"no snapshots to grant": {
+		cluster: denying("create", snapshotGroup, "volumesnapshots", "vectors"),
+		need:    "snapshot permissions", status: Unmet, fitted: "volumeSnapshots: {enabled: false}", turnsOff: "snapshots",
+	},
+	"snapshots for somebody who may escalate": {
+		cluster: "denied: [{verb: create, group: snapshot.storage.k8s.io, resource: volumesnapshots, namespace: vectors}]", need: "snapshot permissions",
+	},
+	"no new snapshot class": {
+		cluster: denying("create", snapshotGroup, "volumesnapshotclasses", ""), values: "volumeSnapshots: {createClass: true}",
+		need: "snapshot permissions", status: Unmet, fitted: "volumeSnapshots: {createClass: false}",
+	},
+	"no rules": {
+		cluster: denying("get", monitoringGroup, "prometheusrules", "vectors"),
+		need:    "monitor permissions", status: Unmet, fitted: "metrics: {prometheusRule: {enabled: false}}", turnsOff: "alerts",
+	},
+	"no nodes to grant": {
+		cluster: denying("get", "", "nodes", ""), values: "rebalance: {readNodeZones: true}",
+		need: "node permissions", status: Unmet, fitted: "rebalance: {readNodeZones: false}", turnsOff: "zones",
+	},
+	"no roles":           {cluster: denying("create", rbacGroup, "roles", "vectors"), need: "permissions", status: Unmet},
+	"no events to grant": {cluster: denying("create", "", "events", "vectors"), need: "permissions", status: Unmet},
+	"no new namespace":   {cluster: denying("create", "", "namespaces", ""), need: "permissions", status: Unmet},
+	"no Secret for a token": {
+		cluster: denying("create", "", "secrets", "shop"), values: "auth: {tokens: {shop: {namespace: shop}}}", need: "permissions", status: Unmet,
+	},
+	"no lookup of an external autoscaler": {
+		cluster: denying("list", "autoscaling", "horizontalpodautoscalers", "vectors"), values: "{autoscaling: {enabled: false}, replicas: null}",
+		need: "permissions", status: Unmet,
+	},
+	"a permission that is not used": {cluster: denying("create", "networking.k8s.io", "ingresses", "vectors"), need: "permissions", status: Met},
+	"objects of any kind":           {values: "extraObjects: [{kind: Other}]", need: "permissions", status: Unknown},
 }
 
 func TestFindings(t *testing.T) {
@@ -312,7 +377,7 @@ func TestWhatTheUserCannotSeeIsUnknown(t *testing.T) {
 	cluster.Classes.Err, cluster.SnapshotClasses.Err, cluster.Prometheuses.Err = forbidden, forbidden, forbidden
 	cluster.Nodes.Items, cluster.Drivers.Items, cluster.Prometheuses.Items = nil, nil, nil
 	report, byNeed := check(t, hardened(t, ""), cluster)
-	for _, need := range []string{"nodes", "zones", "CSI driver", "storage class", "volume snapshots", "Prometheus selectors", "service mesh", "load balancer"} {
+	for _, need := range []string{"nodes", "zones", "CSI driver", "storage class", "volume snapshots", "Prometheus selectors", "IP family", "service mesh", "load balancer"} {
 		assert.Equal(t, Unknown, byNeed[need].Status, need)
 	}
 	assert.True(t, report.Passed())

@@ -21,12 +21,14 @@ autoscaling: {minReplicas: 3, maxReplicas: 10, targetCPUUtilizationPercentage: 7
 resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 4Gi}}
 podAntiAffinity: soft
 zoneSpread: {mode: soft, topologyKey: topology.kubernetes.io/zone}
-persistence: {data: {size: 10Gi}, snapshots: {enabled: true, size: 10Gi}, audit: {size: 10Gi}}
+persistence: {data: {size: 10Gi}, snapshots: {enabled: true, size: 10Gi}, audit: {size: 10Gi}, growth: {enabled: true}}
 storageClass: {name: qdrant-fast, provisioner: ebs.csi.aws.com, allowVolumeExpansion: true}
 networkPolicy:
   enabled: true
   metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
 backup: {store: {provider: s3}, verify: {size: 50Gi}}
+service: {ipFamilies: []}
+extraObjects: []
 tls: {issuer: secret}
 auth: {keys: {apiKey: api-key, readOnlyApiKey: read-only-api-key}}
 `
@@ -50,8 +52,10 @@ type Settings struct {
 	NameOverride, FullnameOverride          string
 	CommonLabels, PodLabels, PodAnnotations map[string]string
 
-	Replicas    int
-	Autoscaling struct {
+	Replicas int
+	// replicasAreNull leaves the number of pods to an external autoscaler.
+	replicasAreNull bool
+	Autoscaling     struct {
 		Enabled                        bool
 		MinReplicas, MaxReplicas       int
 		TargetCPUUtilizationPercentage int64
@@ -64,7 +68,10 @@ type Settings struct {
 	Tolerations                   []corev1.Toleration
 	TerminationGracePeriodSeconds int
 
-	Persistence  struct{ Data, Snapshots, Audit volume }
+	Persistence struct {
+		Data, Snapshots, Audit volume
+		Growth                 toggle
+	}
 	StorageClass struct {
 		Create, AllowVolumeExpansion bool
 		Name, Provisioner            string
@@ -78,6 +85,7 @@ type Settings struct {
 		Enabled bool
 		Verify  struct {
 			Enabled      bool
+			Namespace    string
 			StorageClass string
 			Size         resource.Quantity
 		}
@@ -89,9 +97,13 @@ type Settings struct {
 
 	Shepherd, Guard, Proxy toggle
 	Rebalance              struct{ ReadNodeZones bool }
-	Recovery               struct{ ReplaceLostNodes bool }
+	Recovery               struct{ DeleteClaims, ReplaceLostNodes bool }
 	Metrics                struct{ ServiceMonitor, PodMonitor, PrometheusRule monitor }
 
+	Service struct {
+		IPFamilyPolicy string
+		IPFamilies     []string
+	}
 	Mesh         struct{ Provider string }
 	LoadBalancer struct {
 		Enabled     bool
@@ -108,12 +120,15 @@ type Settings struct {
 		Metrics []networkingv1.NetworkPolicyPeer
 	}
 
-	TLS  struct{ Issuer string }
+	TLS  struct{ Mode, Issuer string }
 	Auth struct {
 		ExistingSecret string
 		Generate       bool
 		Keys           struct{ APIKey, ReadOnlyAPIKey string }
+		Tokens         map[string]struct{ Namespace string }
 	}
+
+	ExtraObjects []any
 }
 
 // Settings returns the values with the defaults of the chart.
@@ -130,6 +145,8 @@ func (v Values) Settings() (Settings, error) {
 	if err := json.Unmarshal(text, &settings); err != nil {
 		return Settings{}, fmt.Errorf("reading the values: %w; helm lint names the key", err)
 	}
+	replicas, hasReplicas := v["replicas"]
+	settings.replicasAreNull = hasReplicas && replicas == nil
 	return settings, nil
 }
 
@@ -165,12 +182,34 @@ func (s Settings) volumes() map[string]volume {
 
 func (s Settings) verifiesBackups() bool { return s.Backup.Enabled && s.Backup.Verify.Enabled }
 
-// createsScratchClass is qdrant.storageClass.scratch of the chart.
-func (s Settings) createsScratchClass(c Cluster) bool {
+// hasHookJobs is qdrant.keys.needed or qdrant.growth.needed of the chart.
+func (s Settings) hasHookJobs() bool {
+	issuesCertificates := s.TLS.Mode == "strict" && s.TLS.Issuer == "shepherd"
+	grows := s.Shepherd.Enabled && s.Persistence.Growth.Enabled
+	return s.Auth.Generate || issuesCertificates || grows
+}
+
+// tokenNamespaces returns those that tokens name for their Secrets.
+func (s Settings) tokenNamespaces() []string {
+	var namespaces []string
+	for _, name := range sortedKeys(s.Auth.Tokens) {
+		if namespace := s.Auth.Tokens[name].Namespace; namespace != "" {
+			namespaces = append(namespaces, namespace)
+		}
+	}
+	return namespaces
+}
+
+// ownsClass reports whether the StorageClass is an object of the release.
+func (s Settings) ownsClass(c Cluster) bool {
 	class, exists := c.class(s.StorageClass.Name)
 	isOwn := class.Annotations["meta.helm.sh/release-name"] == c.Release && class.Annotations["meta.helm.sh/release-namespace"] == c.Namespace
-	createsClass := s.StorageClass.Create && (!exists || isOwn)
-	return s.verifiesBackups() && createsClass && s.Backup.Verify.StorageClass == ""
+	return s.StorageClass.Create && (!exists || isOwn)
+}
+
+// createsScratchClass is qdrant.storageClass.scratch of the chart.
+func (s Settings) createsScratchClass(c Cluster) bool {
+	return s.verifiesBackups() && s.ownsClass(c) && s.Backup.Verify.StorageClass == ""
 }
 
 func (s Settings) createsSnapshotClass() bool {

@@ -49,7 +49,8 @@ func checkSnapshotClasses(s Settings, c Cluster, driver string) *Finding {
 	found := finding(Unmet, "there is no VolumeSnapshotClass for %s", driver).remedy("create one, if the driver has snapshots")
 	// Only the drivers of the clouds are known to have snapshots.
 	_, ofCloud := driverOf(driver)
-	mayCreate := named == "" && !slices.Contains(c.Denied, "volumesnapshotclasses")
+	s.VolumeSnapshots.CreateClass = true
+	mayCreate := named == "" && len(c.lacks(snapshotClassRules(s)...)) == 0
 	if ofCloud && mayCreate && driver == s.StorageClass.Provisioner {
 		return found.set("volumeSnapshots.createClass", true)
 	}
