@@ -402,10 +402,11 @@ rebalance:
 # -- Shepherd compares replicas after each transfer and recovery, and in a background scan of all shards
 # (docs/operations/compare.md). Needs shepherd.
 compare:
-  # -- Request rate of the scan. A request reads about 2 MiB of one replica. 0 disables the scan.
+  # -- Request rate of the scan, which never ends. A request reads about 2 MiB of one replica, often from another zone.
+  # 0 disables the scan.
   # @min: 0
   # @max: 60000
-  requestsPerMinute: 60
+  requestsPerMinute: 6
   # -- Repair a replica that has missed deletes or updates during its transfer. If false, shepherd only reports it, as
   # it does all other differences. A temporary replica is always repaired.
   repairTransfers: true

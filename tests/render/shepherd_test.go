@@ -2,6 +2,7 @@ package render
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -410,4 +411,15 @@ func TestGuardKeeper(t *testing.T) {
 	assert.Equal(t, guard.Spec.ParamKind, policy.Spec.ParamKind)
 	assert.NotContains(t, guard.Annotations, "helm.sh/resource-policy")
 	assert.Equal(t, name, binding.Spec.PolicyName)
+}
+
+// The scan of replicas never ends, and most of its traffic crosses a zone.
+func TestTheScanReadsAtMost15MBAMinute(t *testing.T) {
+	t.Parallel()
+	const bytesOfARequest = 2 << 20
+	o := chart.Render(t, "", chart.DefaultInstallation())
+	requests, err := strconv.Atoi(value(t, tend(t, o), "SHEPHERD_COMPARE_REQUESTS_PER_MINUTE"))
+	require.NoError(t, err)
+	assert.Positive(t, requests)
+	assert.LessOrEqual(t, requests*bytesOfARequest, 15_000_000)
 }
