@@ -1449,11 +1449,10 @@ networkPolicy:
   extraIngress: []
   # -- Addresses of the API server, which shepherd calls: the `to` of the egress rule for apiServerPorts. Empty: any
   # address.
-  # Use the address of the API server itself, not that of the Service `kubernetes`. `kubectl get endpointslices
-  # -n default -l kubernetes.io/service-name=kubernetes` prints it.
+  # A wrong list cuts shepherd off; docs/security.md says which addresses it needs.
   # @type: []object
   apiServer: []
-  # -- Ports of the API server. A policy sees the port of the server itself, not that of the Service `kubernetes`.
+  # -- Ports of the API server: that of the server itself, and 443 of the Service `kubernetes`.
   # @type: []port
   apiServerPorts: [443, 6443, 8443, 16443]
   # -- Addresses of the DNS servers: the `to` of the egress rule for dnsPorts. Empty: any address, which node-local DNS
