@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -12,8 +14,10 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -40,7 +44,15 @@ func TestTraefik(t *testing.T) {
 	assert.NotRegexp(t, "WARNING.*Ingress", i.objects.Notes)
 
 	t.Run("with TLS to the backend", func(t *testing.T) {
-		startTraefik(t, i.objects, i.Addresses, i.Directory).requireBothProtocols(t)
+		front := startTraefik(t, i.objects, i.Addresses, i.Directory)
+		front.requireBothProtocols(t)
+		front.assertNothingWithoutTLS(t)
+	})
+	t.Run("a request that takes more than a minute to send", func(t *testing.T) {
+		front := startTraefik(t, i.objects, i.Addresses, i.Directory)
+		front.awaitREST(t)
+		body := io.MultiReader(&slowSpaces{left: 65}, strings.NewReader(`{"actions": []}`))
+		assert.Equal(t, http.StatusOK, front.status(t, front.address, "POST", "https://qdrant.example.org/collections/aliases", body))
 	})
 	t.Run("another CA is refused", func(t *testing.T) {
 		other := t.TempDir()
@@ -61,22 +73,74 @@ func TestTraefik(t *testing.T) {
 	})
 }
 
+// TestTraefikAsAGateway leaves out gRPC with TLS, for which Traefik ignores the BackendTLSPolicy before 3.8.
+func TestTraefikAsAGateway(t *testing.T) {
+	t.Parallel()
+	slowtest.Skip(t)
+	requireProgram(t, "traefik")
+	i := install(t, manual.Under(t, connectPage, "The Gateway API").Text)
+	front := startTraefik(t, i.objects, i.Addresses, i.Directory)
+	front.awaitREST(t)
+	front.assertNothingWithoutTLS(t)
+}
+
+// slowSpaces gives a space each second.
+type slowSpaces struct{ left int }
+
+func (s *slowSpaces) Read(into []byte) (int, error) {
+	if s.left == 0 {
+		return 0, io.EOF
+	}
+	s.left--
+	<-time.After(time.Second)
+	return copy(into, " "), nil
+}
+
+// traefik has the entry points of its own chart: websecure at address, and web at plainAddress.
 type traefik struct {
-	address, directory string
-	trust              *tls.Config
+	address, plainAddress, directory string
+	trust                            *tls.Config
+}
+
+func (f traefik) client(address string) *http.Client {
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: f.trust, DialContext: dial, DisableKeepAlives: true}}
 }
 
 func (f traefik) overREST(ctx context.Context) error {
-	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, f.address)
+	return send(ctx, f.client(f.address), "GET", "https://qdrant.example.org/collections", "")
+}
+
+func (f traefik) status(t *testing.T, address, method, url string, body io.Reader) int {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), method, url, body)
+	require.NoError(t, err)
+	request.Header = http.Header{"Api-Key": {profile.APIKey}, "Content-Type": {"application/json"}}
+	response, err := f.client(address).Do(request)
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	return response.StatusCode
+}
+
+func (f traefik) awaitREST(t *testing.T) {
+	t.Helper()
+	require.NoError(t, wait.Until(t.Context(), "Traefik to read the objects", wait.Options{}, f.overREST))
+}
+
+// assertNothingWithoutTLS needs a Traefik that has read the objects. It has no route if the answer is its own 404.
+func (f traefik) assertNothingWithoutTLS(t *testing.T) {
+	t.Helper()
+	for _, host := range []string{"qdrant.example.org", "grpc.example.org"} {
+		err := send(t.Context(), f.client(f.plainAddress), "GET", "http://"+host+"/collections", "")
+		assert.ErrorContains(t, err, "404 page not found", host)
 	}
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: f.trust, DialContext: dial, DisableKeepAlives: true}}
-	return send(ctx, client, "GET", "https://qdrant.example.org/collections", "")
 }
 
 func (f traefik) requireBothProtocols(t *testing.T) {
 	t.Helper()
-	require.NoError(t, wait.Until(t.Context(), "Traefik to read the objects", wait.Options{}, f.overREST))
+	f.awaitREST(t)
 	trust := f.trust.Clone()
 	trust.ServerName = "grpc.example.org"
 	db, err := workload.Connect(f.address, profile.APIKey, trust)
@@ -100,19 +164,22 @@ func startTraefik(t *testing.T, objects chart.Objects, backend profile.Addresses
 	require.NoError(t, err)
 	public, err := json.Marshal(map[string][]byte{"tls.crt": []byte(readFile(t, directory, "tls.crt")), "tls.key": []byte(readFile(t, directory, "tls.key"))})
 	require.NoError(t, err)
+	front := traefik{address: qdrantprocess.FreeAddress(t), plainAddress: qdrantprocess.FreeAddress(t), directory: directory, trust: trust}
 	api := apiServer{}
 	api.add(t, "ingressclasses", `{metadata: {name: traefik}, spec: {controller: traefik.io/ingress-controller}}`)
 	api.add(t, "secrets", `{metadata: {name: qdrant-public, namespace: %s}, data: %s}`, chart.Namespace, public)
+	api.add(t, "secrets", `{metadata: {name: qdrant-public, namespace: gateways}, data: %s}`, public)
 	api.add(t, "configmaps", `{metadata: {name: q-qdrant-trust, namespace: %s}, data: {ca.crt: %q}}`, chart.Namespace, readFile(t, caDirectory, "ca.crt"))
+	api.addGateway(t, front)
 	api.addRendered(t, objects, backend)
 	server := httptest.NewServer(api)
 	t.Cleanup(server.Close)
 
-	front := traefik{address: qdrantprocess.FreeAddress(t), directory: directory, trust: trust}
 	command := exec.CommandContext(context.WithoutCancel(t.Context()), "traefik", "--log.level=DEBUG",
-		"--global.checknewversion=false", "--global.sendanonymoususage=false",
-		"--entrypoints.websecure.address="+front.address, "--entrypoints.websecure.http.tls=true",
-		"--providers.kubernetesingress.endpoint="+server.URL, "--providers.kubernetescrd.endpoint="+server.URL)
+		"--global.checknewversion=false", "--global.sendanonymoususage=false", "--entrypoints.web.address="+front.plainAddress,
+		"--entrypoints.websecure.address="+front.address, "--entrypoints.websecure.http.tls=true", flagOfThePage(t),
+		"--providers.kubernetesingress.endpoint="+server.URL, "--providers.kubernetescrd.endpoint="+server.URL,
+		"--providers.kubernetesgateway.endpoint="+server.URL)
 	command.Env = []string{"PATH=" + os.Getenv("PATH")} // a kubeconfig would win over the endpoints
 	process, err := childprocess.Start(command, childprocess.Files{Log: filepath.Join(directory, "log")})
 	require.NoError(t, err)
@@ -125,6 +192,14 @@ func startTraefik(t *testing.T, objects chart.Objects, backend profile.Addresses
 	return front
 }
 
+func flagOfThePage(t *testing.T) string {
+	t.Helper()
+	blocks := manual.Blocks(t, connectPage)
+	i := slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Heading == "An Ingress" && b.Language == "text" })
+	require.GreaterOrEqual(t, i, 0, "the page has no flag for Traefik")
+	return strings.TrimSpace(blocks[i].Text)
+}
+
 // apiServer lists fixed objects, by the name of their resource.
 type apiServer map[string][]json.RawMessage
 
@@ -133,6 +208,43 @@ func (a apiServer) add(t *testing.T, resource, format string, args ...any) {
 	object, err := yaml.YAMLToJSON(fmt.Appendf(nil, format, args...))
 	require.NoError(t, err)
 	a[resource] = append(a[resource], object)
+}
+
+// addGateway adds that of the page, with a listener for each entry point.
+func (a apiServer) addGateway(t *testing.T, front traefik) {
+	t.Helper()
+	const gateway = `{metadata: {name: public, namespace: gateways}, spec: {gatewayClassName: traefik, listeners: [
+		{name: http, protocol: HTTP, port: %s, allowedRoutes: {namespaces: {from: All}}},
+		{name: https, protocol: HTTPS, port: %s, allowedRoutes: {namespaces: {from: All}},
+		 tls: {mode: Terminate, certificateRefs: [{group: "", kind: Secret, name: qdrant-public}]}}]}}`
+	a.add(t, "gatewayclasses", `{metadata: {name: traefik}, spec: {controllerName: traefik.io/gateway-controller}}`)
+	a.add(t, "gateways", gateway, strings.Split(front.plainAddress, ":")[1], strings.Split(front.address, ":")[1])
+}
+
+// addRoute fills in the defaults that a real API server takes from the definition of a route.
+func (a apiServer) addRoute(t *testing.T, object chart.Object) {
+	t.Helper()
+	var route struct {
+		Metadata map[string]any `json:"metadata"`
+		Spec     struct {
+			Hostnames  []string         `json:"hostnames"`
+			ParentRefs []map[string]any `json:"parentRefs"`
+			Rules      []struct {
+				Matches     []map[string]any `json:"matches"`
+				BackendRefs []map[string]any `json:"backendRefs"`
+			} `json:"rules"`
+		} `json:"spec"`
+	}
+	require.NoError(t, yaml.Unmarshal([]byte(object.Text), &route))
+	rule := &route.Spec.Rules[0]
+	maps.Copy(route.Spec.ParentRefs[0], map[string]any{"group": "gateway.networking.k8s.io", "kind": "Gateway"})
+	maps.Copy(rule.BackendRefs[0], map[string]any{"group": "", "kind": "Service", "weight": 1})
+	if object.Kind == "HTTPRoute" {
+		rule.Matches = []map[string]any{{"path": map[string]string{"type": "PathPrefix", "value": "/"}}}
+	}
+	text, err := json.Marshal(route)
+	require.NoError(t, err)
+	a.add(t, strings.ToLower(object.Kind)+"s", "%s", text)
 }
 
 func (a apiServer) addRendered(t *testing.T, objects chart.Objects, backend profile.Addresses) {
@@ -145,6 +257,10 @@ func (a apiServer) addRendered(t *testing.T, objects chart.Objects, backend prof
 			a.add(t, "ingresses", "%s", object.Text)
 		case "ServersTransport":
 			a.add(t, "serverstransports", "%s", object.Text)
+		case "HTTPRoute", "GRPCRoute":
+			a.addRoute(t, object)
+		case "BackendTLSPolicy":
+			a.add(t, "backendtlspolicies", "%s", object.Text)
 		case "Service":
 			a.add(t, "services", "%s", object.Text)
 			a.add(t, "endpointslices", slice, object.Typed.GetName(), chart.Namespace, strings.Split(backend.REST, ":")[1], strings.Split(backend.GRPC, ":")[1])
