@@ -532,6 +532,7 @@ spec:
     metadata:
       annotations:
         checksum/config: 72301f76d90320e620cd4b10d2f6548d2a450ccbb92c70716350ec19e1df2d67
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy
         app.kubernetes.io/instance: q
@@ -894,7 +895,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 3dde53b8313d6cf64d589b93420b211f58f4b7f67c38af00b1341fd7b985e154
+        checksum/config: 4aef554cd4cf48940acdd1222fa4c8f6fb4a13393a4b1cf4808b9cd6efa05483
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -504,7 +504,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 81f4df314d87a77e5ca8af16c568f055254ecbaf17781941af0d04322f5a9dfb
+        checksum/config: e03624e576dcc8f6a464ed59699c4338e3693a6c1771e51a703d14a91c07fc7d
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

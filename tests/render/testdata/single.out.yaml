@@ -224,7 +224,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 6e62a44f79e72a65f4fda882108e99cf3692f2db77e888203ebc550c3c55cc84
+        checksum/config: 6b0b4f3e23c1c0eae02958e90da3243203fc4c9a62b6bc5e15ce6fc887a54ca8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

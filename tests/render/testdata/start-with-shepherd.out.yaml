@@ -38,6 +38,7 @@ data:
     
     page=docs/operations/damaged-files.md
     remedy="A damaged volume needs kubectl shepherd replace ${POD_NAME:-POD}, or a restore ($page)"
+    untested_minor=''
     # preserve keeps the files of a replica by hard links, which take no space. The server empties a replica that it could
     # not load as soon as a transfer to it begins, even if the source is damaged too. Earlier links stay: they may be from
     # before that. The sidecar removes them when the replica is Active again.
@@ -88,6 +89,21 @@ data:
         [ -s "$1/id_tracker.i2e" ]
       fi
     }
+    # A later version can store the ids under a new name, and every peer would then unload its intact replicas.
+    has_unknown_ids() {
+      local file
+      [ -n "$untested_minor" ] || return 1
+      if [[ -e $1/mutable_id_tracker.mappings || -e $1/id_tracker.mappings || -e $1/id_tracker.i2e ]]; then return 1; fi
+      for file in "$1"/id_tracker.*; do
+        # These lie beside the known files of ids, and remain if such a file is lost.
+        case ${file##*/id_tracker.} in versions | deleted | e2i | is_uuid) continue ;; esac
+        if [ -s "$file" ]; then
+          say "warning: the ids of $1 are not checked, because Qdrant $untested_minor is untested and ${file##*/} is an unknown file"
+          return 0
+        fi
+      done
+      return 1
+    }
     # A kill during the deletion of a named vector leaves a part of a directory that the segment does not use.
     uses_vectors() {
       local name=${2#"$1"/vector_storage} config
@@ -104,7 +120,7 @@ data:
       done
     }
     # The server deletes a segment without a version.
-    complete_segment() { [ -e "$1/version.info" ] && has_ids "$1" && has_vectors "$1"; }
+    complete_segment() { [ -e "$1/version.info" ] && { has_ids "$1" || has_unknown_ids "$1"; } && has_vectors "$1"; }
     # A kill during the drop of a replica leaves a part of it, which the server would load if the shard came back.
     finish_drop() {
       if has_active_twin; then rm -rf "$1"/{wal,{newest,oldest}_clocks.json,applied_seq.json,segments{_manifest.json,}}; fi

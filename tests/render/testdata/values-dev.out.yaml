@@ -311,7 +311,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5f34448d5ff44ed014ec3949605e46c283cdc46325bbff89f097c08460048c6b
+        checksum/config: de9848addf5b5e9e8f6690bbad8e2cc75b0fd3ac4c726d2da39b77dd4a5e226d
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -332,7 +332,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2553481bf5a229a9c1759f46e1a6587323f468c82f76bab02fe70c2be7f9208b
+        checksum/config: 470a17838c3a49735766abb6c78cfc9b69fc1a6f19476efcecdcce961515f9af
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -335,7 +335,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 81487919e71d1894e4b53b8c7eddbbb1ec8950b6a513bc399604647f750c027b
+        checksum/config: 2e3c4ca07cedd5d2d70ee88aa87333ede6570767896edcbb88d18563f6f4cbce
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

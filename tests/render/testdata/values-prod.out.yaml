@@ -989,8 +989,8 @@ spec:
         name: cpu
         container: qdrant
         target:
-          type: Utilization
-          averageUtilization: 280
+          type: AverageValue
+          averageValue: 2800m
   behavior:
     scaleDown:
       policies:
@@ -2217,7 +2217,7 @@ spec:
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
     - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
-    - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
+    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
 ---
 # templates/service.yaml
 apiVersion: v1
@@ -2704,7 +2704,7 @@ spec:
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
             - {name: SHEPHERD_TEMPORARY_REPLICAS_BYTES, value: "256Mi"}
-            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "60"}
+            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "6"}
             - {name: SHEPHERD_REPAIR_TRANSFERS, value: "true"}
             - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":90}"}
             - {name: SHEPHERD_GROW, value: "true"}
@@ -3504,7 +3504,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: bad23bf81773fbd30ac4317da03ddabcc1d39a0e6d73ef2d1b843e4b1b4ea844
+        checksum/config: 35dbd671fb92efcf788e9fbed0e394b943d4715c43eb1d54a98c0857b3829ced
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3601,6 +3601,7 @@ spec:
             - {name: SHEPHERD_API_WAIT, value: 15s}
             - {name: SHEPHERD_MAX_WAIT, value: 1800s}
             - {name: SHEPHERD_TEMPORARY_REPLICAS_WAIT, value: 40s}
+            - {name: SHEPHERD_TRANSFER_LEADERSHIP, value: "true"}
             - {name: SHEPHERD_PERMIT_FOR, value: 300s}
             - {name: SHEPHERD_GRACE_PERIOD, value: "5400s"}
             - {name: SHEPHERD_PRESTOP, value: "10s"}

@@ -319,7 +319,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: a9790077b83453d741c6c980703d3ff4c664fca7b8f42d9ed609335e6cb4a04b
+        checksum/config: 4394ef46be6a9fc4c5411ff11cde1b6801deb17dacffca58df84a2afd27251b0
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
         prometheus.io/path: /metrics
         prometheus.io/port: "6336"
