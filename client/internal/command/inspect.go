@@ -30,7 +30,7 @@ func inspectCommand(p Process) *cobra.Command {
 	cmd.Long = "Show a collection: points, index, segments, shards and replicas, settings, payload indexes, an estimate of its memory, and\n" +
 		"problems. The estimate assumes that every point has all vectors and that all of them are indexed.\n\n" +
 		"Parts are cold (read from disk when they are needed), cached (loaded at the start, and evicted if memory is short) or pinned\n" +
-		"(never evicted).\n\n" +
+		"(never evicted). Cold parts do not count, except the vectors that each search reads: those need room in the page cache.\n\n" +
 		"Without COLLECTION it lists all collections, one per line. The command changes nothing."
 	return cmd
 }
@@ -249,10 +249,10 @@ func (i inspection) write(out io.Writer) error {
 	}
 	line("memory (estimate)", "%s in one copy, %s in all replicas", size(i.Memory.Copy), size(i.Memory.All))
 	for _, part := range i.Memory.Parts {
-		if part.Memory == wordOf(qdrant.Memory_Cold) {
-			line("  "+part.What, "(%s on disk)", size(part.Bytes))
-		} else {
+		if part.needsMemory() {
 			line("  "+part.What, "%s, %s", size(part.Bytes), part.Memory)
+		} else {
+			line("  "+part.What, "(%s on disk)", size(part.Bytes))
 		}
 	}
 	if len(i.Memory.Missing) > 0 {

@@ -18,11 +18,15 @@ import (
 type part struct {
 	What  string `json:"what"`
 	Bytes uint64 `json:"bytes"`
-	// Memory is cold, cached or pinned. Cold parts are read from disk when they are needed, and need no memory of
-	// their own.
+	// Memory is cold, cached or pinned. Cold parts are read from disk when they are needed.
 	Memory string `json:"memory"`
 	OnDisk bool   `json:"on_disk,omitempty"`
+	// Searched is set for the vectors that each search reads. They take page cache even if they are cold.
+	Searched bool `json:"searched,omitempty"`
 }
+
+// needsMemory says whether the part counts in the estimate.
+func (p part) needsMemory() bool { return p.Searched || !p.OnDisk }
 
 // estimate is the memory that a collection takes.
 type estimate struct {
@@ -43,9 +47,6 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 	add := func(what string, each float64, memory qdrant.Memory) {
 		p := part{What: what, Bytes: uint64(each * float64(points)), Memory: wordOf(memory), OnDisk: memory == qdrant.Memory_Cold}
 		e.Parts = append(e.Parts, p)
-		if memory != qdrant.Memory_Cold {
-			e.Copy += p.Bytes
-		}
 	}
 	vectors := vectorconfig.Dense(info)
 	for _, name := range slices.Sorted(maps.Keys(vectors)) {
@@ -62,6 +63,8 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 		if quantized := quantizationOf(config, params); quantized.size.Width > 0 {
 			add(label+", quantized", quantized.size.Bytes(params.GetSize()), quantized.memory)
 		}
+		// Searches read the quantized vectors if there are any, and otherwise the original ones.
+		e.Parts[len(e.Parts)-1].Searched = true
 		if graph := graphOf(config, params); graph.GetM() > 0 {
 			add(label+", graph", sizing.Graph(graph.GetM()), placement.Of(graph))
 		}
@@ -75,6 +78,11 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 	}
 	if placement.OfPayload(config.GetParams()) != qdrant.Memory_Cold {
 		e.Missing = append(e.Missing, "payload, which is in memory")
+	}
+	for _, p := range e.Parts {
+		if p.needsMemory() {
+			e.Copy += p.Bytes
+		}
 	}
 	e.All = uint64(float64(e.Copy) * copies)
 	return e
