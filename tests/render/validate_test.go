@@ -111,7 +111,7 @@ var mistakes = map[string]refusal{
 	"plain text between peers that speak TLS": {live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true, p2p: {enable_tls: true}}`)},
 		want: []string{"tls.p2p: ", "; set tls.mode=strict and tls.p2p=true"}},
 	"TLS for clients while pods run": {values: `{tls: {mode: strict, existingSecret: s, p2p: false}, shepherd: {enabled: true, image: {repository: r}}}`,
-		live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`), chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"tls.mode: ", "scale the StatefulSet to 0 first"}},
+		live: []metav1.Object{chart.LiveConfigMap(`cluster: {enabled: true}`), chart.LiveStatefulSet(chart.Fullname, 7)}, want: []string{"tls.mode: ", "scale the StatefulSet to 0 first", "replicas=7"}},
 	"backups without what they need": {values: `backup: {enabled: true, verify: {enabled: true}}`,
 		want: []string{"backup.enabled: ", "backup.store.bucket: ", "backup.encryption.recipients: ", "backup.verify.namespace: "}},
 	"a log without what it needs": {values: `backup: {enabled: true, window: "22:00-06:00", incremental: {log: true}}`,

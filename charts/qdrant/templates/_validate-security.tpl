@@ -44,8 +44,9 @@
 {{- else if and $encrypted (not $wanted) -}}
 {{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses with TLS, and that cannot change; set tls.mode=strict and tls.p2p=true" -}}
 {{- else if and $v.shepherd.enabled (ne (eq $v.tls.mode "strict") (dig "service" "enable_tls" false $running)) -}}
-{{- if gt (include "qdrant.replicas.live" . | int) 1 -}}
-{{- $wrong = append $wrong "tls.mode: pods with and without TLS cannot ask each other, so the rollout would stop at the first one; set it back, or scale the StatefulSet to 0 first" -}}
+{{- $pods := include "qdrant.replicas.live" . | int -}}
+{{- if gt $pods 1 -}}
+{{- $wrong = append $wrong (printf "tls.mode: pods with and without TLS cannot ask each other, so the rollout would stop at the first one; set it back, or scale the StatefulSet to 0 first, and then upgrade with replicas=%d, the present number of pods" $pods) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
