@@ -156,19 +156,8 @@ func (e *CountError) Error() string {
 }
 
 func (o LoadOptions) withDefaults(peers int) (LoadOptions, error) {
-	switch {
-	case o.BatchBytes < 0 || o.BatchBytes > maxBatchBytes:
-		return o, invalidf("BatchBytes is %d; it must be 1 to %d, or 0 for the default", o.BatchBytes, maxBatchBytes)
-	case o.Streams < 0 || o.MaxStreams < 0 || o.Skip < 0:
-		return o, invalidf("Streams, MaxStreams and Skip must not be negative")
-	case o.Skip > 0 && o.PositionFile != "":
-		return o, invalidf("Skip and PositionFile must not be used together")
-	case o.Merge && o.OnlyNew:
-		return o, invalidf("Merge and OnlyNew must not be used together")
-	case o.Patience < 0 || o.ProgressInterval < 0:
-		return o, invalidf("Patience and ProgressInterval must not be negative")
-	case o.DeferIndexing < DeferNever || o.DeferIndexing > DeferAlways:
-		return o, invalidf("DeferIndexing is %d, which is not a known mode", o.DeferIndexing)
+	if err := o.validate(); err != nil {
+		return o, err
 	}
 	if o.BatchBytes == 0 {
 		o.BatchBytes = defaultBatchBytes
@@ -187,4 +176,22 @@ func (o LoadOptions) withDefaults(peers int) (LoadOptions, error) {
 		o.ProgressInterval = defaultProgressInterval
 	}
 	return o, nil
+}
+
+func (o LoadOptions) validate() error {
+	switch {
+	case o.BatchBytes < 0 || o.BatchBytes > maxBatchBytes:
+		return invalidf("BatchBytes is %d; it must be 1 to %d, or 0 for the default", o.BatchBytes, maxBatchBytes)
+	case o.Streams < 0 || o.MaxStreams < 0 || o.Skip < 0:
+		return invalidf("Streams, MaxStreams and Skip must not be negative")
+	case o.Skip > 0 && o.PositionFile != "":
+		return invalidf("Skip and PositionFile must not be used together")
+	case o.Merge && o.OnlyNew:
+		return invalidf("Merge and OnlyNew must not be used together")
+	case o.Patience < 0 || o.ProgressInterval < 0:
+		return invalidf("Patience and ProgressInterval must not be negative")
+	case o.DeferIndexing < DeferNever || o.DeferIndexing > DeferAlways:
+		return invalidf("DeferIndexing is %d, which is not a known mode", o.DeferIndexing)
+	}
+	return nil
 }

@@ -1,8 +1,8 @@
 package command
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
@@ -40,8 +40,8 @@ func countReplacement(ctx context.Context, s *settings, db *vector.DB, inUse, ne
 	}
 	ofNext, nextErr := countPoints(ctx, db, next)
 	ofInUse, inUseErr := countPoints(ctx, db, inUse) // last, because applications may still write to it
-	if nextErr != nil || inUseErr != nil {
-		s.note("WARNING: the counts of %s and %s are not compared: %v", next, inUse, cmp.Or(nextErr, inUseErr))
+	if err := errors.Join(nextErr, inUseErr); err != nil {
+		s.note("WARNING: the counts of %s and %s are not compared: %v", next, inUse, err)
 		return nil
 	}
 	return &replacement{InUse: ofInUse, Next: ofNext}
