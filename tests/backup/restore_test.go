@@ -111,7 +111,12 @@ func TestRestore(t *testing.T) {
 		newFolder(t, f.minio).fails(t, "is an unfinished restore", "backup", source.flag)
 		f.fails(t, "is an unfinished restore", "restore", source.flag, "--replication-factor=1")
 		assert.Contains(t, f.works(t, "restore", source.flag, "--abort"), "[ledger]")
-		assert.Equal(t, []string{"keyed"}, source.collections(t))
+		// The peer that is asked can apply the delete later than the one that answered it.
+		require.EventuallyWithT(t, func(c *assert.CollectT) {
+			names, err := source.api.Collections(t.Context())
+			assert.NoError(c, err)
+			assert.Equal(c, []string{"keyed"}, names)
+		}, time.Minute, 100*time.Millisecond)
 		restore(2)
 		shards, output := restore(0)
 		assert.EqualValues(t, 4, shards, output)
