@@ -20,7 +20,7 @@ const raftRoute = "/qdrant.Raft/Send"
 // TransferLeadership asks the server of the own pod, which leads, to hand over to another peer. It returns when the server has
 // the request. p2p is nil unless the peers use TLS between each other.
 //
-// It frames the one call of gRPC itself, because that library would be a tenth of the binary.
+// It frames the one call of gRPC itself, because shepherd links no library of gRPC.
 func (c *Cluster) TransferLeadership(ctx context.Context, p2p *tls.Config, leader, successor clusterapi.PeerID) error {
 	address := net.JoinHostPort(c.Host(c.OwnPod), p2pPort)
 	over := &http.Transport{DialContext: throughLoopback(c.Dial, address), TLSClientConfig: p2p, Protocols: &http.Protocols{}}
