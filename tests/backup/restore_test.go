@@ -114,7 +114,7 @@ func TestRestore(t *testing.T) {
 		// The peer that is asked can apply the delete later than the one that answered it.
 		require.EventuallyWithT(t, func(c *assert.CollectT) {
 			names, err := source.api.Collections(t.Context())
-			assert.NoError(c, err)
+			require.NoError(c, err)
 			assert.Equal(c, []string{"keyed"}, names)
 		}, time.Minute, 100*time.Millisecond)
 		restore(2)
