@@ -48,7 +48,7 @@ type capacity struct {
 //
 //	QDRANT_BIN=… go test -v -run '^$' -bench Capacity -benchtime 1x -timeout 1h ./tests/proxy
 func BenchmarkCapacity(b *testing.B) {
-	c := startCapacity(b)
+	c := startCapacity(b, 3, "values-prod.yaml")
 	c.place(3)
 	three := c.rate(3, c.urls(3)...)
 	b.Logf("production, 3 pods: %.1f searches a second, %.0f CPU ms a write", three, c.writeCost(3))
@@ -61,20 +61,44 @@ func BenchmarkCapacity(b *testing.B) {
 		b.Logf("production, %d pods: %.2f, %.0f CPU ms a write", pods, c.rate(pods, c.urls(pods)...)/three, c.writeCost(pods))
 	}
 
-	c.send(http.MethodPatch, c.servers[0].URL()+"/collections/c?timeout=120", `{"params": {"replication_factor": 3, "write_consistency_factor": 2}}`)
+	c.harden()
 	c.place(3)
 	three = c.rate(3, c.urls(3)...)
 	b.Logf("hardened, 3 pods: %.1f searches a second", three)
 	for _, pods := range []int{3, 10} {
-		c.place(pods)
-		n := startBefore(b, c.servers[0], startService(b, c.servers[:pods]...).Addresses, "spreadSearches: true")
-		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rate(pods, "http://"+n.REST)/three)
+		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rateThroughProxy(pods)/three)
 	}
 }
 
-func startCapacity(b *testing.B) *capacity {
+// BenchmarkShards measures the searches a second of the default installation with three shards and with one, on three pods and on ten.
+//
+//	QDRANT_BIN=… go test -v -run '^$' -bench Shards -benchtime 1x -timeout 1h ./tests/proxy
+func BenchmarkShards(b *testing.B) {
+	for _, shards := range []int{3, 1} {
+		b.Run(fmt.Sprint(shards), func(b *testing.B) {
+			c := startCapacity(b, shards, "values-prod.yaml", "values-low-latency.yaml")
+			c.harden()
+			for _, pods := range []int{3, 10} {
+				b.Logf("%d shards, %d pods: %.1f searches a second", shards, pods, c.rateThroughProxy(pods))
+			}
+		})
+	}
+}
+
+func (c *capacity) harden() {
+	c.send(http.MethodPatch, c.servers[0].URL()+"/collections/c?timeout=120", `{"params": {"replication_factor": 3, "write_consistency_factor": 2}}`)
+}
+
+func (c *capacity) rateThroughProxy(pods int) float64 {
+	c.place(pods)
+	n := startBefore(c.B, c.servers[0], startService(c.B, c.servers[:pods]...).Addresses, "spreadSearches: true")
+	return c.rate(pods, "http://"+n.REST)
+}
+
+func startCapacity(b *testing.B, shards int, profiles ...string) *capacity {
 	b.Helper()
-	objects := chart.Render(b, "performance: {optimizerCpuBudget: 0}", chart.Over("values-prod.yaml"))
+	values := fmt.Sprintf("{performance: {optimizerCpuBudget: 0}, collection: {shardNumber: %d}}", shards)
+	objects := chart.Render(b, values, chart.Over(profiles...))
 	// With the usual tick, the pauses of so low a CPU limit cause elections.
 	c := &capacity{B: b, servers: objects.StartServers(b, 10, "QDRANT__CLUSTER__CONSENSUS__TICK_PERIOD_MS=400").Servers}
 	db, err := workload.Connect(c.servers[0].GRPC(), "", nil)

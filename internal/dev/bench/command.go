@@ -57,7 +57,7 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.Float64Var(&seconds, "seconds", 10, "total time in seconds of all rounds of a level of load")
 	set.IntSliceVar(&o.EFs, "ef", []int{64, 128, 256, 512}, "values of ef to measure; that of the profile is always included")
 	set.IntSlice("clients", nil, "deprecated, and without effect: the phase installed offers rates instead")
-	set.StringSliceVar(&o.Installations, "installations", []string{baseline, production, standard, oneServer},
+	set.StringSliceVar(&o.Installations, "installations", []string{baseline, production, standard, oneShard, oneServer},
 		"phase installed: what to measure, of "+strings.Join(installationNames(), ", "))
 	set.IntSliceVar(&o.Sizes, "sizes", []int{20_000, 100_000}, "phase installed: numbers of points")
 	set.IntVar(&o.Dimensions, "dimensions", 768, "phase installed: dimensions of the synthetic vectors, without --vectors")

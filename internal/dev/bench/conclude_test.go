@@ -355,14 +355,38 @@ func TestTargetsOfTheInstalledProfiles(t *testing.T) {
 	tuned := measured(standard, 3, 1, 1, 0.5)
 	tuned.Params = &vector.SearchParams{EF: 16}
 
+	single := measured(oneShard, 3, 1, 4, 0.985)
+	single.Rate, single.HoldsAt = 500, 250
+
 	got := map[string]stat.Verdict{}
 	for _, bar := range installedBars([]Installed{
-		tuned, measured(baseline, 1, 1, 10, 1), measured(production, 2, 1, 99, 1),
+		tuned, single, measured(baseline, 1, 1, 10, 1), measured(production, 2, 1, 99, 1),
 		measured(standard, 3, 0.1, 99, 0.96), measured(standard, 3, 1, 9, 0.97),
 	}) {
 		got[bar.Measured] = bar.Verdict
 	}
-	assert.Equal(t, map[string]stat.Verdict{"0.90x": stat.Fail, "0.33x": stat.Pass, "0.970": stat.Fail, "0.960": stat.Pass}, got)
+	assert.Equal(t, map[string]stat.Verdict{
+		"0.90x": stat.Fail, "0.33x": stat.Pass, "0.970": stat.Fail, "0.960": stat.Pass,
+		"0.40x": stat.Pass, "250": stat.Fail, "0.985": stat.Pass,
+	}, got)
+}
+
+func TestARateHasItsCoresAndItsLatency(t *testing.T) {
+	t.Parallel()
+	at := func(rate, p95 float64) step { return step{Rate: rate, Latency: stat.Latency{N: 1, P95: p95}} }
+	for name, c := range map[string]struct {
+		steps   []step
+		holdsAt float64
+		want    []string
+	}{
+		"within the limit":     {[]step{at(250, 3), at(500, 4)}, 500, []string{"3.00", "1.5", "4.0", "500"}},
+		"above the limit":      {[]step{at(250, 3), at(500, 15)}, 250, []string{"3.00", "1.5", "15.0", "250"}},
+		"overloaded":           {[]step{at(250, 3), at(500, 900)}, 250, []string{"3.00", "1.5", "overloaded", "250"}},
+		"overloaded before it": {[]step{at(250, 900)}, 0, []string{"3.00", "1.5", "overloaded", "none"}},
+	} {
+		promise := Promise{Rate: 500, LimitMs: 10, CPUMs: 3, Steps: c.steps, HoldsAt: c.holdsAt}
+		assert.Equal(t, c.want, promise.rateCells(), name)
+	}
 }
 
 func TestOnlyTheMarkedTableIsReplaced(t *testing.T) {

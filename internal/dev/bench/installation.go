@@ -13,6 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
 // installation is a way to install Qdrant.
@@ -26,8 +27,9 @@ type installation struct {
 const (
 	baseline   = "baseline"
 	production = "production"
-	// standard is the installation of `make install`, and oneServer the same with one peer and one shard.
+	// standard is the installation of `make install`, oneShard the same with one shard, and oneServer that on one peer.
 	standard  = "default"
+	oneShard  = "one-shard"
 	oneServer = "one-server"
 )
 
@@ -40,6 +42,7 @@ var installations = []installation{
 	{name: production, peers: 3, replicas: 2, profiles: []string{"prod"}},
 	{name: "low-latency", peers: 3, replicas: 3, profiles: []string{"prod", "low-latency"}},
 	{name: standard, peers: 3, replicas: 3, profiles: standardProfiles},
+	{name: oneShard, peers: 3, replicas: 3, profiles: standardProfiles, set: "collection.shardNumber=1"},
 	{name: oneServer, peers: 1, replicas: 1, profiles: standardProfiles, set: "collection.shardNumber=1"},
 }
 
@@ -72,6 +75,9 @@ type cluster struct {
 	directory  string
 	db         *vector.DB
 	collection *vector.Collection[grouped]
+	// loaded and optimized are the times from the first write until the last was acknowledged, and until all replicas
+	// had their graphs.
+	loaded, optimized time.Duration
 }
 
 // start runs the servers. The caller closes the cluster, also after an error.
@@ -123,9 +129,11 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 	if err != nil {
 		return indexed, err
 	}
+	began := time.Now()
 	if _, err := c.collection.Load(ctx, documents(base, base.Len(), groupedAt), vector.LoadOptions{}); err != nil {
 		return indexed, err
 	}
+	c.loaded = time.Since(began)
 	for _, address := range c.servers.GRPC() { // a peer answers for its own replicas, where it has them
 		peer, err := workload.Connect(address, profile.APIKey, c.connection.TLS)
 		if err != nil {
@@ -137,7 +145,40 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 			return indexed, err
 		}
 	}
+	c.optimized = time.Since(began)
 	return indexed, nil
+}
+
+// suspend keeps the servers off the processors until resume.
+func (c *cluster) suspend() error {
+	for _, s := range c.servers.Servers {
+		if err := s.Freeze(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *cluster) resume(ctx context.Context) error {
+	for _, s := range c.servers.Servers {
+		if err := s.Thaw(); err != nil {
+			return err
+		}
+	}
+	return c.servers.AwaitReady(ctx)
+}
+
+// costClients keep the servers busy, so that the time in which an idle server wakes up does not count.
+const costClients = 12
+
+// costOf returns the CPU milliseconds of all servers and nginx for one call.
+func (c *cluster) costOf(ctx context.Context, length time.Duration, do call) (float64, error) {
+	before := c.cpu()
+	result, err := closedLoop(ctx, costClients, length, do)
+	if err != nil {
+		return 0, err
+	}
+	return stat.Milliseconds(c.cpu()-before) / float64(len(result.Times)), nil
 }
 
 // cpu is the processor time that all servers and nginx have used so far.

@@ -29,10 +29,13 @@ func installedBars(all []Installed) (bars []Bar) {
 	other, _ := withoutParameters(all, baseline, 1)
 	if measured && other.ServerCPU.Median > 0 {
 		bars = append(bars,
-			ratioBar("CPU time of a search without parameters", ours.ServerCPU.Median/other.ServerCPU.Median, 0.85),
-			ratioBar("CPU time to build a replica", ours.buildCPUOfReplica()/other.buildCPUOfReplica(), 0.75))
+			ratioBar("CPU time of a search without parameters: "+standard, ours.ServerCPU.Median/other.ServerCPU.Median, 0.85),
+			ratioBar("CPU time to build a replica: "+standard, ours.buildCPUOfReplica()/other.buildCPUOfReplica(), 0.75))
 	}
-	for _, installation := range []string{standard, oneServer} {
+	if single, found := withoutParameters(all, oneShard, 1); found {
+		bars = append(bars, oneShardBars(single, other)...)
+	}
+	for _, installation := range []string{standard, oneShard, oneServer} {
 		for _, target := range recallTargets {
 			search, found := withoutParameters(all, installation, target.keeps)
 			if !found {
@@ -48,9 +51,21 @@ func installedBars(all []Installed) (bars []Bar) {
 	return bars
 }
 
+// oneShardBars leaves out the ratio if the baseline was not measured.
+func oneShardBars(ours, other Installed) []Bar {
+	bars := []Bar{{
+		Name: "searches a second under a p95 of 10 ms: " + oneShard, Wanted: fmt.Sprintf("≥ %.0f", ours.Rate), Measured: fmt.Sprintf("%.0f", ours.HoldsAt),
+		Verdict: passIf(ours.HoldsAt >= ours.Rate), Asked: true,
+	}}
+	if other.ServerCPU.Median > 0 {
+		bars = append(bars, ratioBar("CPU time of a search without parameters: "+oneShard, ours.ServerCPU.Median/other.ServerCPU.Median, 0.5))
+	}
+	return bars
+}
+
 func ratioBar(name string, ratio, most float64) Bar {
 	return Bar{
-		Name: name + ": default against the baseline", Wanted: fmt.Sprintf("≤ %.2fx", most), Measured: fmt.Sprintf("%.2fx", ratio),
+		Name: name + " against the baseline", Wanted: fmt.Sprintf("≤ %.2fx", most), Measured: fmt.Sprintf("%.2fx", ratio),
 		Verdict: passIf(ratio <= most), Asked: true,
 	}
 }
@@ -82,7 +97,10 @@ func (r *Report) writeInstalled(p *page) {
 	p.line("## Profiles as installed")
 	p.line("")
 	p.line("The vectors are %s. The collections take every setting from their servers.", r.Installed[0].Vectors)
-	r.writeObjectives(p)
+	if len(r.Objectives) > 0 {
+		r.writeObjectives(p)
+		r.writeOtherObjectives(p)
+	}
 	r.writeSearches(p)
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -28,32 +27,39 @@ type Objectives struct {
 	ConnectionsCores float64 `json:"connections_cores"`
 	// DiskBytes are those of one replica for each dimension of a vector, with its graph, payload and WAL.
 	DiskBytes float64 `json:"disk_bytes"`
+	// IndexingCPUMs is the processor time of all servers to load a point, and to add it to the graph of each replica.
+	IndexingCPUMs float64 `json:"indexing_cpu_ms"`
+	// LoadSeconds is the time until the bulk load was acknowledged, and OptimizedSeconds until it had its graphs.
+	LoadSeconds      float64 `json:"load_seconds"`
+	OptimizedSeconds float64 `json:"optimized_seconds"`
 }
 
-// measureObjectives replaces those of an earlier size. It comes last, because its writes keep the optimizers busy.
-func (s *session) measureObjectives(ctx context.Context, probes []*probe, vectors wordvectors.Data) error {
-	s.report.Objectives = nil
-	for _, p := range probes {
-		if p.cluster.proxy == nil || p.Filtered || p.Params != nil {
-			continue
-		}
-		o := Objectives{
-			Installation: p.Installation, Searches: p.Promise,
-			Inserts: Promise{Rate: 1000, LimitMs: 50, PerCall: 1}, Batches: Promise{Rate: 5000, LimitMs: 200, PerCall: 100},
-		}
-		err := errors.Join(
-			o.measureDisk(ctx, p.cluster, vectors.Base),
-			o.measureCreate(ctx, p.cluster, vectors.Base),
-			s.measureConnections(ctx, p.cluster, &o),
-			s.measureInserts(ctx, p.cluster, &o.Inserts, vectors.Base),
-			s.measureInserts(ctx, p.cluster, &o.Batches, vectors.Base),
-		)
-		if err != nil {
-			return fmt.Errorf("%s: %w", p.Installation, err)
-		}
-		s.report.Objectives = append(s.report.Objectives, o)
-		s.say("%s: %q", o.Installation, o.cells())
+// measureObjectives comes after the searches, because its writes keep the optimizers busy.
+func (s *session) measureObjectives(ctx context.Context, plain *probe, base wordvectors.Set) error {
+	c := plain.cluster
+	o := Objectives{
+		Installation:     c.name,
+		Searches:         plain.Promise,
+		Inserts:          Promise{Rate: 1000, LimitMs: 50, PerCall: 1},
+		Batches:          Promise{Rate: 5000, LimitMs: 200, PerCall: 100},
+		IndexingCPUMs:    1000 * plain.BuildCPU / float64(plain.Points),
+		LoadSeconds:      c.loaded.Seconds(),
+		OptimizedSeconds: c.optimized.Seconds(),
 	}
+	err := errors.Join(
+		o.measureDisk(ctx, c, base),
+		o.measureCreate(ctx, c, base),
+		s.measureConnections(ctx, c, &o),
+		s.measureInsertCost(ctx, c, &o.Inserts, base),
+		s.measureInsertCost(ctx, c, &o.Batches, base),
+		s.measureInserts(ctx, c, &o.Inserts, base),
+		s.measureInserts(ctx, c, &o.Batches, base),
+	)
+	if err != nil {
+		return err
+	}
+	s.report.Objectives = append(s.report.Objectives, o)
+	s.say("%s: %q %q", o.Installation, o.rates(), o.others())
 	return nil
 }
 
@@ -71,8 +77,9 @@ func (o *Objectives) measureDisk(ctx context.Context, c *cluster, base wordvecto
 
 const scratchCollection = "scratch"
 
-func (c *cluster) createScratch(ctx context.Context, base wordvectors.Set) (*vector.Collection[bare], error) {
-	return vector.Open[bare](ctx, c.db, scratchCollection, vector.Size("", len(base.Vectors[0])))
+func (c *cluster) createScratch(ctx context.Context, base wordvectors.Set, settings ...vector.Setting) (*vector.Collection[bare], error) {
+	settings = append(settings, vector.Size("", len(base.Vectors[0])))
+	return vector.Open[bare](ctx, c.db, scratchCollection, settings...)
 }
 
 func (o *Objectives) measureCreate(ctx context.Context, c *cluster, base wordvectors.Set) error {
@@ -104,70 +111,40 @@ func (s *session) measureConnections(ctx context.Context, c *cluster, o *Objecti
 	return err
 }
 
-// measureInserts gives each rate a new collection, which is indexed as it grows. Each call waits.
+// insertsInto returns calls that each insert so many new points, and wait.
+func insertsInto(collection *vector.Collection[bare], perCall int, base wordvectors.Set) call {
+	var written atomic.Uint64
+	return func(ctx context.Context, _ int) error {
+		batch := make([]bare, perCall)
+		for i := range batch {
+			id := written.Add(1)
+			batch[i] = bare{ID: id, Vector: base.Vectors[id%uint64(base.Len())]}
+		}
+		return collection.Upsert(ctx, batch...)
+	}
+}
+
+// measureInsertCost builds no graph, because only a varying part of that work would fall into the measurement.
+func (s *session) measureInsertCost(ctx context.Context, c *cluster, p *Promise, base wordvectors.Set) error {
+	const unreachedKiB = 1 << 30
+	collection, err := c.createScratch(ctx, base, vector.IndexFrom(unreachedKiB))
+	if err != nil {
+		return err
+	}
+	s.calm(ctx, c.cpu)
+	cost, err := c.costOf(ctx, s.options.Level/2, insertsInto(collection, p.PerCall, base))
+	p.CPUMs = cost / float64(p.PerCall)
+	return errors.Join(err, c.db.DropCollection(ctx, scratchCollection))
+}
+
+// measureInserts gives each rate a new collection, which is indexed as it grows.
 func (s *session) measureInserts(ctx context.Context, c *cluster, p *Promise, base wordvectors.Set) error {
 	return s.climb(ctx, p, func(ctx context.Context, rate float64) (step, error) {
 		collection, err := c.createScratch(ctx, base)
 		if err != nil {
 			return step{}, err
 		}
-		var written atomic.Uint64
-		done, err := s.meteredRate(ctx, c, *p, rate, func(ctx context.Context, _ int) error {
-			batch := make([]bare, p.PerCall)
-			for i := range batch {
-				id := written.Add(1)
-				batch[i] = bare{ID: id, Vector: base.Vectors[id%uint64(base.Len())]}
-			}
-			return collection.Upsert(ctx, batch...)
-		})
+		done, err := s.meteredRate(ctx, c, *p, rate, insertsInto(collection, p.PerCall, base))
 		return done, errors.Join(err, c.db.DropCollection(ctx, scratchCollection))
 	})
-}
-
-// objectiveNames are in the order of Objectives.cells.
-var objectiveNames = []string{
-	"500 searches a second, p95 under 10 ms",
-	"1,000 single inserts a second, p95 under 50 ms",
-	"5,000 points a second in batches of 100, p95 under 200 ms",
-	"a new collection within a second",
-	"1,000 connections",
-	"4 bytes on disk for each dimension",
-}
-
-func (o *Objectives) cells() []string {
-	return []string{
-		o.Searches.summary(), o.Inserts.summary(), o.Batches.summary(),
-		fmt.Sprintf("%.0f ms, at most %.0f; %.2f cores", o.Create.P50, o.Create.Max, o.CreateCores),
-		fmt.Sprintf("%d answer; %.2f cores", o.Connections, o.ConnectionsCores),
-		fmt.Sprintf("%.1f in each replica", o.DiskBytes),
-	}
-}
-
-// summary describes the promised rate if it holds, and otherwise the highest one below it that does.
-func (p Promise) summary() string {
-	upToPromise := slices.DeleteFunc(slices.Clone(p.Steps), func(s step) bool { return s.Rate > p.Rate })
-	for _, s := range upToPromise {
-		if s.Rate == highest(upToPromise) {
-			return fmt.Sprintf("%.0f at %.1f ms; %.2f cores", s.Rate, s.Latency.P95, s.Cores)
-		}
-	}
-	return "no rate that was tried holds"
-}
-
-func (r *Report) writeObjectives(p *page) {
-	if len(r.Objectives) == 0 {
-		return
-	}
-	head := []string{"objective"}
-	var rows [][]string
-	for _, name := range objectiveNames {
-		rows = append(rows, []string{name})
-	}
-	for _, o := range r.Objectives {
-		head = append(head, o.Installation)
-		for i, cell := range o.cells() {
-			rows[i] = append(rows[i], cell)
-		}
-	}
-	p.table(head, rows)
 }

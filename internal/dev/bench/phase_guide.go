@@ -19,7 +19,12 @@ type Promise struct {
 	// HoldsAt is the highest rate tried that held; 0 if none did.
 	HoldsAt float64 `json:"holds_at"`
 	Recall  float64 `json:"recall_at_10,omitempty"`
+	// CPUMs is the processor time of all servers and nginx for one point or search, in the phase installed.
+	CPUMs float64 `json:"cpu_ms,omitempty"`
 }
+
+// overloaded reports whether a rate was far beyond what the servers can take.
+func (p Promise) overloaded(s step) bool { return !holds(s, 20*p.LimitMs) }
 
 // The promises. Inserts wait, so that what is acknowledged is found.
 const (

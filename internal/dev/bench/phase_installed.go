@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -37,7 +38,9 @@ type probe struct {
 	Installed
 	cluster *cluster
 	tuner   *tune.Tuner
+	filter  vector.Filter
 	params  vector.Option
+	queries wordvectors.Set
 	rounds  []float64
 }
 
@@ -74,10 +77,11 @@ func (o Options) vectorsOf(points int) (name string, vectors wordvectors.Data, e
 	return fmt.Sprintf("%s, %d dimensions", name, len(vectors.Base.Vectors[0])), vectors, nil
 }
 
-// installedWith loads all installations before it measures any, and then takes them in turn, so that whatever else the
-// machine does falls on each of them.
+// installedWith compares the processor time of all installations in alternating rounds, so that whatever else the
+// machine does falls on each of them. Rates and latencies need the whole machine, so only one runs for those.
 func (s *session) installedWith(ctx context.Context, name string, vectors wordvectors.Data) error {
-	var probes []*probe
+	var clusters []*cluster
+	probes := map[*cluster][]*probe{}
 	for _, wanted := range unique(s.options.Installations) {
 		i := installations[slices.Index(installationNames(), wanted)]
 		c := &cluster{installation: i}
@@ -89,30 +93,54 @@ func (s *session) installedWith(ctx context.Context, name string, vectors wordve
 		if err != nil {
 			return fmt.Errorf("%s: %w", i.name, err)
 		}
-		probes = append(probes, own...)
+		if err := c.suspend(); err != nil {
+			return fmt.Errorf("%s: %w", i.name, err)
+		}
+		clusters = append(clusters, c)
+		probes[c] = own
 	}
 	for range s.options.Rounds {
-		for _, p := range probes {
-			if err := p.measureRound(ctx); err != nil {
-				return fmt.Errorf("%s: %w", p.Installation, err)
-			}
+		err := inTurn(ctx, clusters, func(c *cluster) error { return s.measureRound(ctx, probes[c]) })
+		if err != nil {
+			return err
 		}
 	}
-	if err := s.findRates(ctx, probes, vectors); err != nil {
-		return err
-	}
-	return s.measureObjectives(ctx, probes, vectors)
+	s.report.Objectives = nil // those of an earlier size
+	return inTurn(ctx, clusters, func(c *cluster) error { return s.measureRates(ctx, probes[c], vectors.Base) })
 }
 
-func (s *session) findRates(ctx context.Context, probes []*probe, vectors wordvectors.Data) error {
+// inTurn resumes one suspended cluster at a time for a measurement.
+func inTurn(ctx context.Context, clusters []*cluster, measure func(*cluster) error) error {
+	for _, c := range clusters {
+		if err := c.resume(ctx); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		if err := errors.Join(measure(c), c.suspend()); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+	}
+	return nil
+}
+
+// measureRates takes the probes of one cluster, of which the first has neither a filter nor parameters.
+func (s *session) measureRates(ctx context.Context, probes []*probe, base wordvectors.Set) error {
 	for _, p := range probes {
-		if err := s.findRate(ctx, p, vectors.Queries); err != nil {
-			return fmt.Errorf("%s: %w", p.Installation, err)
+		measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
+		if err != nil {
+			return err
+		}
+		p.Recall = measured.Recall
+		if err := s.findRate(ctx, p); err != nil {
+			return err
 		}
 		s.report.Installed = append(s.report.Installed, p.Installed)
 		s.say("%v", p.cells())
 	}
-	return nil
+	plain := probes[0]
+	if plain.cluster.proxy == nil {
+		return nil
+	}
+	return s.measureObjectives(ctx, plain, base)
 }
 
 // prepareProbes loads a cluster, and returns its searches: without parameters under each filter, and a tuned one.
@@ -135,7 +163,9 @@ func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installe
 			return nil, err
 		}
 		common.Filtered, common.Keeps = keeps < 1, keeps
-		probes = append(probes, &probe{Installed: common, cluster: c, tuner: tuner, params: vector.ServerEF()})
+		probes = append(probes, &probe{
+			Installed: common, cluster: c, tuner: tuner, filter: filter, params: vector.ServerEF(), queries: vectors.Queries,
+		})
 	}
 	tuned := *probes[0]
 	trial, err := tuned.tuner.Find(ctx, annRecall)
@@ -147,36 +177,38 @@ func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installe
 	return probes, nil
 }
 
-// measureRound sends each query once, one after another.
-func (p *probe) measureRound(ctx context.Context) error {
-	before := p.cluster.cpu()
-	measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
-	if err != nil {
-		return err
+func (p *probe) search(ctx context.Context, i int) error {
+	nearest := vector.Nearest(p.queries.Vectors[i%p.queries.Len()])
+	_, err := p.cluster.collection.Search(ctx, nearest, vector.Limit(recallAt), vector.WithoutPayload(), p.filter, p.params)
+	return err
+}
+
+func (s *session) measureRound(ctx context.Context, probes []*probe) error {
+	for _, p := range probes {
+		cost, err := p.cluster.costOf(ctx, s.options.round(), p.search)
+		if err != nil {
+			return err
+		}
+		p.rounds = append(p.rounds, cost)
+		p.ServerCPU = known(p.rounds)
+		p.CPUMs = p.ServerCPU.Median
 	}
-	p.rounds = append(p.rounds, stat.Milliseconds(p.cluster.cpu()-before)/float64(measured.Queries))
-	p.ServerCPU, p.Recall = known(p.rounds), measured.Recall
 	return nil
 }
 
 // findRate doubles the rate of searches without a filter until the servers are overloaded.
-func (s *session) findRate(ctx context.Context, p *probe, queries wordvectors.Set) error {
+func (s *session) findRate(ctx context.Context, p *probe) error {
 	if p.Filtered {
 		return nil
 	}
-	search := func(ctx context.Context, i int) error {
-		nearest := vector.Nearest(queries.Vectors[i%queries.Len()])
-		_, err := p.cluster.collection.Search(ctx, nearest, vector.Limit(recallAt), vector.WithoutPayload(), p.params)
-		return err
-	}
 	for _, rate := range []float64{30, 60, 125, 250, 500, 1000} {
-		done, err := s.meteredRate(ctx, p.cluster, p.Promise, rate, search)
+		done, err := s.meteredRate(ctx, p.cluster, p.Promise, rate, p.search)
 		if err != nil {
 			return err
 		}
 		p.Steps = append(p.Steps, done)
 		p.HoldsAt = highest(p.Steps)
-		if !holds(done, 20*p.LimitMs) {
+		if p.overloaded(done) {
 			break
 		}
 	}

@@ -27,7 +27,7 @@ type curve struct {
 // latencyPlots has the picture of the searches without parameters, if they were measured.
 func (r *Report) latencyPlots() []plotted {
 	picture := plotted{file: "search-latency.svg", title: "Searches without parameters", x: "searches a second", y: "p95, ms", logarithmic: true}
-	for _, installation := range []string{baseline, production, standard} {
+	for _, installation := range []string{baseline, production, standard, oneShard} {
 		search, measured := withoutParameters(r.Installed, installation, 1)
 		line := curve{name: installation}
 		for _, s := range search.Steps {
@@ -64,7 +64,7 @@ func (r *Report) plots() []plotted {
 }
 
 // The colours of the lines: distinct for people who see fewer of them, too (Okabe and Ito, 2008).
-var colours = []color.RGBA{{G: 114, B: 178, A: 255}, {R: 213, G: 94, A: 255}, {G: 158, B: 115, A: 255}}
+var colours = []color.RGBA{{G: 114, B: 178, A: 255}, {R: 213, G: 94, A: 255}, {G: 158, B: 115, A: 255}, {R: 204, G: 121, B: 167, A: 255}}
 
 const (
 	plotWidth  = 18 * vg.Centimeter

@@ -46,6 +46,7 @@ func (r *Report) publishInstalled(docs string) ([]string, error) {
 		return nil, nil
 	}
 	text = replaceTable(text, "objectives", r.writeObjectives)
+	text = replaceTable(text, "other-objectives", r.writeOtherObjectives)
 	text = replaceTable(text, "searches", r.writeSearches)
 	w := &writer{directory: docs}
 	w.write(name, text, err)
