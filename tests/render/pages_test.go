@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"helm.sh/helm/v3/pkg/strvals"
 	batchv1 "k8s.io/api/batch/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -99,4 +100,28 @@ func TestBackupsGoOnAfterTheRestoreOfARelease(t *testing.T) {
 	}
 	assert.Contains(t, suspended(restore[0]), chart.Fullname+"-backup")
 	assert.Equal(t, []string{chart.Fullname + "-restore"}, suspended(restore[0], valuesOfPage(t, "operations/backup.md")[0], restore[1]))
+}
+
+func TestAStagingCopyRestoresAndPrunesNothing(t *testing.T) {
+	t.Parallel()
+	section := map[string]string{}
+	for _, block := range manual.Blocks(t, "operations/restore.md") {
+		if block.Heading == "A staging copy" {
+			section[block.Language] += block.Text
+		}
+	}
+	set := regexp.MustCompile(`--set (\S+)`).FindStringSubmatch(section["bash"])
+	require.NotNil(t, set)
+	values := chart.Values(t, section["yaml"])
+	require.NoError(t, strvals.ParseInto(set[1], values))
+	text, err := yaml.Marshal(values)
+	require.NoError(t, err)
+
+	objects := chart.Render(t, string(text), chart.Published(), chart.Over("values-dev.yaml"))
+	assert.True(t, objects.Has("CronJob", chart.Fullname+"-restore"))
+	for _, object := range objects.All {
+		if job, is := object.Typed.(*batchv1.CronJob); is {
+			assert.True(t, *job.Spec.Suspend, job.Name)
+		}
+	}
 }
