@@ -9,7 +9,7 @@
 #   replicas                       number of peers; with autoscaling.enabled, the autoscaler decides
 #   collection.replicationFactor   replicas of each shard
 #   auth.existingSecret            Secret with the API keys
-#   tls.mode                       TLS, which only a new release can turn on
+#   tls.mode                       TLS; between peers, only a new release can turn it on
 #   networkPolicy.clients          pods that can connect
 #   shepherd.enabled               safe rollouts, scaling and recovery
 #   backup.enabled                 backups to an object store
