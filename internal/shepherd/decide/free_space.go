@@ -15,8 +15,8 @@ type spaceHistory map[clusterapi.PeerID]measured
 // measured is the free space that the claim names, and the size of the peer's replicas when it first did.
 type measured struct{ free, held int64 }
 
-// arrived returns the bytes that have arrived on each peer since then. It is called at every observation. A process that has
-// just started knows of none: until the next measurement, only the reserve protects the volume.
+// arrived returns the bytes that have arrived on each peer since then, less those that have left. It is called at every
+// observation. A process that has just started knows of none: until the next measurement, only the reserve protects the volume.
 func (v spaceHistory) arrived(f Snapshot, p topology.ClusterState) map[clusterapi.PeerID]int64 {
 	held := map[clusterapi.PeerID]int64{}
 	for _, c := range p.Collections {
@@ -36,7 +36,7 @@ func (v spaceHistory) arrived(f Snapshot, p topology.ClusterState) map[clusterap
 		if before, known := v[m.ID]; !known || before.free != claim.Free {
 			v[m.ID] = measured{claim.Free, held[m.ID]}
 		}
-		arrived[m.ID] = max(0, held[m.ID]-v[m.ID].held)
+		arrived[m.ID] = held[m.ID] - v[m.ID].held
 	}
 	return arrived
 }
@@ -47,7 +47,8 @@ func room(f Snapshot, p topology.ClusterState, h History) map[clusterapi.PeerID]
 	room := map[clusterapi.PeerID]plan.Room{}
 	for _, m := range p.Members {
 		if claim, found := f.claim(m.Ordinal); found && claim.Size > 0 && claim.Peer == m.ID {
-			room[m.ID] = belowQuota(m, plan.Room{Known: true, Free: max(0, claim.Free-h.Arrived[m.ID]), Size: claim.Size})
+			arrived, freed := max(0, h.Arrived[m.ID]), max(0, -h.Arrived[m.ID])
+			room[m.ID] = belowQuota(m, plan.Room{Known: true, Free: max(0, claim.Free-arrived), Size: claim.Size, Freed: freed})
 		}
 	}
 	return room

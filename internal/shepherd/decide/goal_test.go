@@ -603,6 +603,7 @@ func TestWhatHasArrivedIsNoRoom(t *testing.T) {
 		}
 	}
 	assert.Equal(t, 2, move(), "of 4 GiB to a volume with 12 GiB")
+	assert.Equal(t, plan.Room{Known: true, Free: 50 * gib, Size: 100 * gib, Freed: 8 * gib}, room(s.f, p, s.h)[103], "what has left is no room yet")
 	s.f.Claims[0].Free = 4 * gib
 	assert.Zero(t, move())
 	s.f.Claims[0].Free = 10 * gib // the volume has grown

@@ -13,7 +13,7 @@ import (
 type History struct {
 	// Avoid are the targets to which a transfer failed a short while ago.
 	Avoid map[plan.ShardName]map[clusterapi.PeerID]bool
-	// Arrived are the bytes that each peer has received since its free space was measured.
+	// Arrived are the bytes that each peer has received since its free space was measured; negative if more have left.
 	Arrived map[clusterapi.PeerID]int64
 	// Relieve are the peers that have been over their quotas for long, Filled those that were a short while ago.
 	Relieve, Filled map[clusterapi.PeerID]bool

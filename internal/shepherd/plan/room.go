@@ -11,6 +11,8 @@ import (
 type Room struct {
 	Known      bool
 	Free, Size int64
+	// Freed is the size of the replicas that have left since Free was measured. Nothing is placed on that estimate.
+	Freed int64
 }
 
 // Reserve returns the space that stays free on a volume of the size in addition to the data that arrives, because the

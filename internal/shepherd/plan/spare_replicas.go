@@ -78,7 +78,7 @@ func (d *draft) addSpareReplicas(s *shard, missing int, fitting []clusterapi.Pee
 func (d *draft) dropUnfinishedSpares() {
 	urgent := d.drainsOrRepairs()
 	for _, s := range d.shards {
-		if s.withSpares == 0 {
+		if !d.mayHaveSpares(s) {
 			continue
 		}
 		for _, r := range slices.Clone(s.Replicas) {
@@ -92,6 +92,12 @@ func (d *draft) dropUnfinishedSpares() {
 	}
 }
 
+// mayHaveSpares leaves out a shard with a temporary replica, which is beyond the replication factor too.
+func (d *draft) mayHaveSpares(s *shard) bool {
+	hasTemporary := slices.ContainsFunc(d.goal.Temporaries, func(t Temporary) bool { return t.Shard == s.name })
+	return s.withSpares > 0 && !hasTemporary
+}
+
 // isNew reports whether a peer receives its replica whole. One that catches up after a restart is soon Active again.
 func (d *draft) isNew(s *shard, id clusterapi.PeerID) bool {
 	return slices.ContainsFunc(d.goal.Received, func(r Received) bool { return r.Shard == s.name && r.To == id && r.Why == "" })
@@ -100,19 +106,16 @@ func (d *draft) isNew(s *shard, id clusterapi.PeerID) bool {
 // dropSparesForRoom drops those of one peer, if that makes room there for a shard that finds none. They have fitted once,
 // but grow with their collections.
 func (d *draft) dropSparesForRoom() {
-	blocked := slices.IndexFunc(d.blocked, func(b Block) bool { return b.Cause == NoRoom })
-	if blocked < 0 {
-		return
-	}
-	waiting := d.shards[slices.IndexFunc(d.shards, func(s *shard) bool { return s.name == d.blocked[blocked].Shard })]
-	for _, id := range d.targets {
-		spares, bytes := d.sparesOn(id)
-		room := d.goal.Room[id]
-		room.Free += bytes
-		_, holds := waiting.On(id)
-		if holds || len(spares) == 0 || !room.Holds(d.arriving[id]+waiting.size()) {
+	for _, b := range d.blocked {
+		if b.Cause != NoRoom {
 			continue
 		}
+		waiting := d.shards[slices.IndexFunc(d.shards, func(s *shard) bool { return s.name == b.Shard })]
+		id, found := d.peerToFree(waiting, d.receivers(waiting, b.Peer))
+		if !found {
+			continue
+		}
+		spares, _ := d.sparesOn(id)
 		for _, s := range spares {
 			d.do(s, Move{Kind: DropReplica, From: id, Why: WhySpare})
 		}
@@ -120,10 +123,42 @@ func (d *draft) dropSparesForRoom() {
 	}
 }
 
+// receivers returns the peers on which room would end a shard's wait. A replica that could not load is recreated in place.
+func (d *draft) receivers(waiting *shard, blocked clusterapi.PeerID) []clusterapi.PeerID {
+	if r, holds := waiting.On(blocked); holds && d.mayRecreate(r) {
+		return []clusterapi.PeerID{blocked}
+	}
+	return slices.DeleteFunc(slices.Clone(d.targets), func(id clusterapi.PeerID) bool {
+		_, holds := waiting.On(id)
+		return holds || d.hasRoom(id, waiting)
+	})
+}
+
+// peerToFree returns the first receiver that would have room for the shard without its spare replicas. It returns none
+// if one has made that room already, and has yet to measure it.
+func (d *draft) peerToFree(waiting *shard, receivers []clusterapi.PeerID) (first clusterapi.PeerID, found bool) {
+	fitsWithout := func(id clusterapi.PeerID, bytes int64) bool {
+		room := d.goal.Room[id]
+		room.Free += bytes
+		return room.Holds(d.arriving[id] + waiting.size())
+	}
+	for _, id := range receivers {
+		freed := d.goal.Room[id].Freed
+		if !fitsWithout(id, 0) && fitsWithout(id, freed) {
+			return 0, false
+		}
+		spares, bytes := d.sparesOn(id)
+		if !found && len(spares) > 0 && fitsWithout(id, freed+bytes) {
+			first, found = id, true
+		}
+	}
+	return first, found
+}
+
 // sparesOn returns the shards that have their replication factor without their replica on a peer, and the size of those replicas.
 func (d *draft) sparesOn(id clusterapi.PeerID) (spares []*shard, bytes int64) {
 	for _, s := range d.shards {
-		if s.withSpares > 0 && d.confirmed(s, id) && d.dispensable(s, id) {
+		if d.mayHaveSpares(s) && d.confirmed(s, id) && d.dispensable(s, id) {
 			spares = append(spares, s)
 			bytes += s.size()
 		}

@@ -137,3 +137,37 @@ func TestSpareReplicasMakeRoomForARepair(t *testing.T) {
 		assert.Equal(t, c.want, lines(Make(p, goal).Moves), name)
 	}
 }
+
+func TestSpareReplicasGoOnlyWhereTheirRoomHelps(t *testing.T) {
+	t.Parallel()
+	tight, wide := Room{Known: true, Free: 500, Size: 1000}, Room{Known: true, Free: 2000, Size: 4000}
+	emptied := Room{Known: true, Free: 500, Size: 1000, Freed: 100}
+	for name, c := range map[string]struct {
+		spares, waiting string
+		room            map[clusterapi.PeerID]Room
+		want            []string
+	}{
+		"on the peer that recreates a replica": {"a/2: 1,3,4", "b/3: 1*500,2*500,3y", map[clusterapi.PeerID]Room{3: tight, 4: wide}, []string{"spare a/0: drop 3"}},
+		"not on a peer that has room":          {"a/2: 1,2,4", "b/3: 1*500,2*500,3y", map[clusterapi.PeerID]Room{3: tight, 4: wide}, []string{}},
+		"on one of two peers":                  {"a/1: 1,3,4", "b/3: 1*500,2*500", map[clusterapi.PeerID]Room{3: tight, 4: tight}, []string{"spare a/0: drop 3"}},
+		"not before the first is measured":     {"a/1: 1,4", "b/3: 1*500,2*500", map[clusterapi.PeerID]Room{3: emptied, 4: tight}, []string{}},
+	} {
+		p := drawn(t, "1 2 3 4", c.spares, c.waiting)
+		p.Collections[0].WriteConsistencyFactor = 2
+		goal := goalOf(p)
+		goal.SparesUpTo = 3
+		goal.Room, goal.Recreate = c.room, peers(3)
+		assert.Equal(t, c.want, lines(Make(p, goal).Moves), name)
+	}
+}
+
+func TestATemporaryReplicaIsNoSpareOne(t *testing.T) {
+	t.Parallel()
+	p, goal := withSpareGoal(t, "1 2 3 4", "a/1: 1,2p+2", 2)
+	goal.Leaving, goal.Running = peers(4), peers(4)
+	goal.Received = []Received{{Shard: searched, From: 1, To: 2, Stage: Copying}}
+	assert.Equal(t, []string{"spare a/0: drop 2"}, lines(Make(p, goal).Moves), "the control")
+
+	goal.Temporaries = []Temporary{{Shard: searched, From: 1, To: 2}}
+	assert.Empty(t, Make(p, goal).Moves)
+}
