@@ -48,7 +48,7 @@ func TestLostVolume(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	d := install(t, c)
-	x := d.beginLedger(t, 2)
+	x := d.beginSlowLedger(t, 2, 1)
 	pod := d.Pods(t)[0].Name
 	peers := d.peers(t)
 	view, err := peers[0].Client.Cluster(t.Context())
@@ -133,7 +133,7 @@ func TestLedgerSeesLoss(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	d := install(t, c, "collection: {replicationFactor: 1}")
-	x := d.beginLedger(t, 1)
+	x := d.beginSlowLedger(t, 1, 1)
 	pod := d.Pods(t)[2].Name
 	step(t, "the volume of "+pod+" is lost", func() { d.loseVolume(t, pod) })
 	step(t, "its cluster refuses it", func() { d.awaitRefusal(t, pod) })
