@@ -148,5 +148,6 @@ func TestExpireAndErase(t *testing.T) {
 		assert.Equal(t, []uint64{0, 1, 2, 5, 6}, left())
 	}
 	d.cluster = &qdrantprocess.Cluster{Servers: d.cluster.Servers[:1]}
+	assert.Contains(t, d.run(t, 2, "", "erase", "--replay", record, "--only="), "--only is empty")
 	assert.Contains(t, d.run(t, 1, "", "erase", "--replay", record), "only 1 of 2 peers answer")
 }

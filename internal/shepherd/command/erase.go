@@ -194,6 +194,10 @@ func (o *eraseOptions) erasures(s *session) ([]expiry.Erasure, error) {
 			return nil, commandline.Usage("--replay takes all from the record; remove --where, --collection and --record, " +
 				"and name a collection that has another name now with --renamed")
 		}
+		// An unset shell variable must not widen the replay to the live collections.
+		if givenEmpty := o.only != nil && len(o.only) == 0; givenEmpty {
+			return nil, commandline.Usage("--only is empty; name a collection, or remove the flag to erase in all")
+		}
 		text, err := s.readFile(o.replay)
 		if err != nil {
 			return nil, fmt.Errorf("reading the record: %w", err)
