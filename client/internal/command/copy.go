@@ -103,7 +103,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 		return err
 	}
 	if c.exact {
-		if err := c.checkExactSource(source); err != nil {
+		if err := c.checkExactSource(s, source); err != nil {
 			return err
 		}
 	}
@@ -122,6 +122,11 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 func (c *copying) prepare(ctx context.Context, s *settings, source *origin) error {
 	if c.to.c == nil && !vector.DeferredSince(source.info.Raw).IsZero() {
 		return fmt.Errorf("creating collection %s: a load has delayed the index of the other one: try again when it is over", c.to.name)
+	}
+	if c.exact && c.to.c != nil {
+		if err := checkExactDestination(source.info.Raw, c.to.info.Raw); err != nil {
+			return err
+		}
 	}
 	if c.alias != "" {
 		collections, err := c.to.db.Collections(ctx)

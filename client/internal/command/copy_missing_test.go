@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -80,4 +81,25 @@ func TestCopyOfMissingPointsRoundsNone(t *testing.T) {
 
 	s.rest("PATCH", "/collections/old", `{"metadata": {"`+restoreMark+`": "unfinished"}}`)
 	s.refuses("copy old live --only-missing", "the restore of collection old has not finished")
+}
+
+func TestWhichDestinationsAnExactCopyRefuses(t *testing.T) {
+	t.Parallel()
+	of := func(datatype qdrant.Datatype) *qdrant.CollectionInfo {
+		vectors := qdrant.NewVectorsConfig(&qdrant.VectorParams{Size: 1, Datatype: &datatype})
+		return &qdrant.CollectionInfo{Config: &qdrant.CollectionConfig{Params: &qdrant.CollectionParams{VectorsConfig: vectors}}}
+	}
+	for _, c := range []struct {
+		from, to qdrant.Datatype
+		refused  bool
+	}{
+		{qdrant.Datatype_Default, qdrant.Datatype_Float32, false},
+		{qdrant.Datatype_Float16, qdrant.Datatype_Default, false},
+		{qdrant.Datatype_Uint8, qdrant.Datatype_Uint8, false},
+		{qdrant.Datatype_Default, qdrant.Datatype_Float16, true},
+		{qdrant.Datatype_Float16, qdrant.Datatype_Uint8, true},
+	} {
+		err := checkExactDestination(of(c.from), of(c.to))
+		assert.Equal(t, c.refused, err != nil, "%v to %v", c.from, c.to)
+	}
 }
