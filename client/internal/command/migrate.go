@@ -38,7 +38,7 @@ func migrateCommand(p Process) *cobra.Command {
 func (m *migrating) define(f *commandline.Set) {
 	m.otherCluster.define(f, "it receives the copies")
 	f.Require("to")
-	f.BoolVar(&m.onlyPlan, "plan", false, "compare, print the plan, and change nothing; differences are no failure")
+	f.BoolVar(&m.onlyPlan, "plan", false, "compare and print the plan; differences are no failure. It changes no data, but can create an empty collection for a moment")
 	f.BoolVar(&m.yes, "yes", false, "change finished copies; after the switch, that undoes the new writes of applications")
 	f.BoolVar(&m.deleteSurplus, "delete", false, "delete the points that the source lacks, from the collections that this command has created from it")
 	f.BoolVar(&m.intoExisting, "into-existing", false, "also write into collections that this command has not created from this address; with --yes, an empty one becomes a copy")
