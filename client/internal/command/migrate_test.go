@@ -1,10 +1,8 @@
 package command
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"testing"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/codes"
 
-	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -116,12 +113,7 @@ func TestAMigrationTellsOneClusterFromACopyOfItsVolumes(t *testing.T) {
 	}
 	assert.Len(t, from.rest("GET", "/collections", "")["collections"], 1)
 
-	copied := qdrantprocess.Start(t, 1, qdrantprocess.Options{})
-	to := copied.Servers[0]
-	to.Kill()
-	require.NoError(t, os.RemoveAll(to.Storage()))
-	require.NoError(t, os.CopyFS(to.Storage(), os.DirFS(from.storage)))
-	require.NoError(t, errors.Join(to.Start(t.Context()), copied.AwaitReady(t.Context())))
+	to := from.startCopy()
 	from.rest("PUT", "/collections/c/points?wait=true", `{"points": [{"id": 2, "vector": [2]}]}`)
 	from.refuses("migrate --yes --to "+to.GRPC(), "the same peers")
 	assert.Contains(t, from.line("migrate --into-existing --yes --to "+to.GRPC()), "both sides are equal")

@@ -100,11 +100,13 @@ func TestExportAndLoadGiveTheSameCollection(t *testing.T) {
 	}
 	for seed := range seeds {
 		g, kind, keys, sharding := generator{rand.New(rand.NewPCG(uint64(seed), 0))}, vectorKinds[seed%len(vectorKinds)], []string{"null"}, "auto"
+		maxTimeout := 15
 		if seed%2 == 1 {
 			keys, sharding = []string{`7`, `"7"`}, "custom"
+			maxTimeout = 75 // shard keys can be on several peers, so a lower one is raised
 		}
 		s.rest("PUT", "/collections/a", fmt.Sprintf(`{%s, "sharding_method": %q, "hnsw_config": {"m": 9}, "metadata": {"n": 1}, "strict_mode_config": {"enabled": true,
-			"max_query_limit": 7, "max_timeout": 15, "upsert_max_batchsize": 25, "search_allow_exact": false, "unindexed_filtering_retrieve": false}}`, kind.config, sharding))
+			"max_query_limit": 7, "max_timeout": %d, "upsert_max_batchsize": 25, "search_allow_exact": false, "unindexed_filtering_retrieve": false}}`, kind.config, sharding, maxTimeout))
 		for i, key := range keys {
 			if sharding == "custom" {
 				s.rest("PUT", "/collections/a/shards", fmt.Sprintf(`{"shard_key": %s, "shards_number": %d}`, key, i+1))

@@ -2,8 +2,10 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -18,8 +20,8 @@ import (
 // realServer is a desk in an empty directory, at a real server that indexes all segments.
 type realServer struct {
 	desk
-	db           *vector.DB
-	url, storage string
+	db                *vector.DB
+	url, storage, uri string
 }
 
 func startServer(t *testing.T, env ...string) realServer {
@@ -30,7 +32,22 @@ func startServer(t *testing.T, env ...string) realServer {
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, db.Close()) })
 	t.Chdir(t.TempDir())
-	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL(), server.Storage()}
+	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL(), server.Storage(), server.URI()}
+}
+
+// startCopy starts a server on a copy of the storage. It keeps the URI, as a pod of the same name in another Kubernetes
+// cluster does, because a lone peer does not start under another one.
+func (s realServer) startCopy() *qdrantprocess.Server {
+	s.t.Helper()
+	ports, err := qdrantprocess.FreePorts(s.t.Context(), 1)
+	require.NoError(s.t, err)
+	env := []string{"QDRANT__CLUSTER__ENABLED=true", fmt.Sprint("QDRANT__CLUSTER__P2P__PORT=", ports[0]), "QDRANT_URI=" + s.uri}
+	server := qdrantprocess.Start(s.t, 1, qdrantprocess.Options{Single: true, Env: env}).Servers[0]
+	server.Kill()
+	require.NoError(s.t, os.RemoveAll(server.Storage()))
+	require.NoError(s.t, os.CopyFS(server.Storage(), os.DirFS(s.storage)))
+	require.NoError(s.t, server.Start(s.t.Context()))
+	return server
 }
 
 // rest returns the result of a request that must succeed, with numbers as they are written.
