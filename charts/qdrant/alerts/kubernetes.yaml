@@ -105,7 +105,7 @@ groups:
             Memory that cannot be reclaimed is at {{ $value | humanizePercentage }} of the container's limit. At the
             limit, the kernel kills the server.
           runbook: >-
-            Raise the memory limit, store vectors or the HNSW graph on disk, quantize, or spread shards over more peers.
+            Raise the memory limit, spread shards over more peers, or move pinned parts of collections into the page cache.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantMemoryNearLimit.md
 
       # The working set includes the active page cache, and Qdrant maps its files into memory. Near the limit, the
