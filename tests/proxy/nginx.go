@@ -2,8 +2,10 @@
 package proxy
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,7 +37,10 @@ func startRendered(t testing.TB, directory string, objects chart.Objects, server
 	if _, err := profile.FindNginx(); err != nil {
 		t.Skip("SKIP:", err)
 	}
-	proxy, err := profile.StartProxy(t.Context(), directory, objects.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], server, searches...)
+	// The file has the name of the release's role, if it has one.
+	files := slices.Collect(maps.Values(objects.ConfigMap(t, "q-qdrant-proxy").Data))
+	require.Len(t, files, 1)
+	proxy, err := profile.StartProxy(t.Context(), directory, files[0], server, searches...)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, proxy.Stop()) })
 	return &nginx{proxy}
