@@ -1210,8 +1210,8 @@ spec:
         annotations:
           description: Memory that cannot be reclaimed is at {{ $value | humanizePercentage
             }} of the container's limit. At the limit, the kernel kills the server.
-          runbook: Raise the memory limit, store vectors or the HNSW graph on disk, quantize,
-            or spread shards over more peers.
+          runbook: Raise the memory limit, spread shards over more peers, or move pinned
+            parts of collections into the page cache.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantMemoryNearLimit.md
           summary: Qdrant in {{ $labels.pod }} is about to run out of memory
         expr: |-
