@@ -167,12 +167,14 @@ func TestAPeerThatIsCutOff(t *testing.T) {
 			defer cancel()
 			c := clusterOf(t, ctx, test.copies, test.consistency)
 			alone, others := c.Servers[0], c.Servers[1:]
+			client := connect(t, alone)
+			defer func() { _ = client.Close() }()
+			// Only the stream runs: writers would wait for the shards that the peer lacks, and overwrite their lost writes.
 			l, err := ledger.Start(ctx, ledger.Config{
-				Targets: []string{alone.GRPC()}, APIKey: apiKey, Collection: collection, Writers: 12, UpsertsOnly: true,
-				PerTry: 2 * time.Second, RetryFor: 2 * time.Second, Settle: 3 * time.Second,
+				Stream: ledger.GRPC{client}, Collection: collection, StreamWrites: 20, UpsertsOnly: true, Settle: 3 * time.Second,
 			})
 			require.NoError(t, err)
-			require.NoError(t, l.AwaitWrites(ctx, 300))
+			require.NoError(t, l.AwaitWrites(ctx, 100))
 
 			for _, other := range others {
 				require.NoError(t, other.Freeze())
