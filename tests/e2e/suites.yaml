@@ -145,7 +145,7 @@ suites:
   - name: backups
     subject: backups under writes and disruptions, their verification, and restores after everything is lost
     minutes: 10
-    tests: [TestBackups]
+    tests: [TestBackups, TestLaterTasks]
     needs: [minio]
     uses:
       - "q-qdrant-backup: create events"
