@@ -91,7 +91,7 @@ func TestThePreflightWritesValuesThatInstall(t *testing.T) {
 			require.Equal(t, 1, code, out)
 			t.Log(out)
 
-			code, fitted, warnings := runPreflight(t, plane.Kubeconfig, "-n", "default", "-f", files[0], "-f", files[1], "-o", "values")
+			code, fitted, warnings := runPreflight(t, plane.Kubeconfig, "-n", "default", "-f", strings.Join(files, ","), "-o", "values")
 			require.Zero(t, code, warnings)
 			t.Log(fitted)
 			for _, part := range like.says {
@@ -102,8 +102,9 @@ func TestThePreflightWritesValuesThatInstall(t *testing.T) {
 			}
 			assert.Equal(t, len(like.warns), strings.Count(warnings, "WARNING"), warnings)
 
-			files = append(files, filepath.Join(t.TempDir(), "fitted.yaml"))
-			require.NoError(t, os.WriteFile(files[2], []byte(fitted), 0o600))
+			fit := filepath.Join(t.TempDir(), "fitted.yaml")
+			require.NoError(t, os.WriteFile(fit, []byte(fitted), 0o600))
+			files = append(files, fit)
 			values, err := helm.Values(files...)
 			require.NoError(t, err)
 			releases, err := helm.New(plane.Kubeconfig, "default", nil)
