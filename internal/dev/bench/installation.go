@@ -78,6 +78,8 @@ type cluster struct {
 	// loaded and optimized are the times from the first write until the last was acknowledged, and until all replicas
 	// had their graphs.
 	loaded, optimized time.Duration
+	// scratches is the number of collections that were created for writes.
+	scratches int
 }
 
 // start runs the servers. The caller closes the cluster, also after an error.

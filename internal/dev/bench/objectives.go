@@ -75,11 +75,11 @@ func (o *Objectives) measureDisk(ctx context.Context, c *cluster, base wordvecto
 	return nil
 }
 
-const scratchCollection = "scratch"
-
+// createScratch takes a new name each time, because a peer can still show a collection that another one has dropped.
 func (c *cluster) createScratch(ctx context.Context, base wordvectors.Set, settings ...vector.Setting) (*vector.Collection[bare], error) {
 	settings = append(settings, vector.Size("", len(base.Vectors[0])))
-	return vector.Open[bare](ctx, c.db, scratchCollection, settings...)
+	c.scratches++
+	return vector.Open[bare](ctx, c.db, fmt.Sprint("scratch-", c.scratches), settings...)
 }
 
 func (o *Objectives) measureCreate(ctx context.Context, c *cluster, base wordvectors.Set) error {
@@ -87,11 +87,12 @@ func (o *Objectives) measureCreate(ctx context.Context, c *cluster, base wordvec
 	cores := c.meter()
 	for range creations / 2 {
 		began := time.Now()
-		if _, err := c.createScratch(ctx, base); err != nil {
+		collection, err := c.createScratch(ctx, base)
+		if err != nil {
 			return err
 		}
 		times = append(times, time.Since(began))
-		if err := c.db.DropCollection(ctx, scratchCollection); err != nil {
+		if err := c.db.DropCollection(ctx, collection.Name()); err != nil {
 			return err
 		}
 	}
@@ -134,7 +135,7 @@ func (s *session) measureInsertCost(ctx context.Context, c *cluster, p *Promise,
 	s.calm(ctx, c.cpu)
 	cost, err := c.costOf(ctx, s.options.Level/2, insertsInto(collection, p.PerCall, base))
 	p.CPUMs = cost / float64(p.PerCall)
-	return errors.Join(err, c.db.DropCollection(ctx, scratchCollection))
+	return errors.Join(err, c.db.DropCollection(ctx, collection.Name()))
 }
 
 // measureInserts gives each rate a new collection, which is indexed as it grows.
@@ -145,6 +146,6 @@ func (s *session) measureInserts(ctx context.Context, c *cluster, p *Promise, ba
 			return step{}, err
 		}
 		done, err := s.meteredRate(ctx, c, *p, rate, insertsInto(collection, p.PerCall, base))
-		return done, errors.Join(err, c.db.DropCollection(ctx, scratchCollection))
+		return done, errors.Join(err, c.db.DropCollection(ctx, collection.Name()))
 	})
 }

@@ -184,6 +184,10 @@ func (p *probe) search(ctx context.Context, i int) error {
 }
 
 func (s *session) measureRound(ctx context.Context, probes []*probe) error {
+	// The kernel may have taken the pages of a suspended server.
+	if _, err := probes[0].cluster.costOf(ctx, s.options.round()/2, probes[0].search); err != nil {
+		return err
+	}
 	for _, p := range probes {
 		cost, err := p.cluster.costOf(ctx, s.options.round(), p.search)
 		if err != nil {
