@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/client/vector/tune"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
@@ -124,6 +126,9 @@ func inTurn(ctx context.Context, clusters []*cluster, measure func(*cluster) err
 
 // measureRates takes the probes of one cluster, of which the first has neither a filter nor parameters.
 func (s *session) measureRates(ctx context.Context, probes []*probe, base wordvectors.Set) error {
+	if err := s.warmUp(ctx, probes[0]); err != nil {
+		return err
+	}
 	for _, p := range probes {
 		measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
 		if err != nil {
@@ -183,9 +188,18 @@ func (p *probe) search(ctx context.Context, i int) error {
 	return err
 }
 
+// warmUp follows a suspension, in which the client may have lost its connections, and the servers their pages.
+func (s *session) warmUp(ctx context.Context, p *probe) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	return wait.Until(ctx, "searches after the suspension", wait.Options{}, func(ctx context.Context) error {
+		_, err := closedLoop(ctx, costClients, s.options.round(), p.search)
+		return err
+	})
+}
+
 func (s *session) measureRound(ctx context.Context, probes []*probe) error {
-	// The kernel may have taken the pages of a suspended server.
-	if _, err := probes[0].cluster.costOf(ctx, s.options.round()/2, probes[0].search); err != nil {
+	if err := s.warmUp(ctx, probes[0]); err != nil {
 		return err
 	}
 	for _, p := range probes {
