@@ -82,8 +82,7 @@ func (o Options) vectorsOf(points int) (name string, vectors wordvectors.Data, e
 // installedWith compares the processor time of all installations in alternating rounds, so that whatever else the
 // machine does falls on each of them. Rates and latencies need the whole machine, so only one runs for those.
 func (s *session) installedWith(ctx context.Context, name string, vectors wordvectors.Data) error {
-	var clusters []*cluster
-	probes := map[*cluster][]*probe{}
+	var byCluster [][]*probe
 	for _, wanted := range unique(s.options.Installations) {
 		i := installations[slices.Index(installationNames(), wanted)]
 		c := &cluster{installation: i}
@@ -98,26 +97,30 @@ func (s *session) installedWith(ctx context.Context, name string, vectors wordve
 		if err := c.suspend(); err != nil {
 			return fmt.Errorf("%s: %w", i.name, err)
 		}
-		clusters = append(clusters, c)
-		probes[c] = own
+		byCluster = append(byCluster, own)
 	}
 	for range s.options.Rounds {
-		err := inTurn(ctx, clusters, func(c *cluster) error { return s.measureRound(ctx, probes[c]) })
-		if err != nil {
+		if err := s.inTurn(ctx, byCluster, s.measureRound); err != nil {
 			return err
 		}
 	}
 	s.report.Objectives = nil // those of an earlier size
-	return inTurn(ctx, clusters, func(c *cluster) error { return s.measureRates(ctx, probes[c], vectors.Base) })
+	return s.inTurn(ctx, byCluster, func(ctx context.Context, probes []*probe) error {
+		return s.measureRates(ctx, probes, vectors.Base)
+	})
 }
 
 // inTurn resumes one suspended cluster at a time for a measurement.
-func inTurn(ctx context.Context, clusters []*cluster, measure func(*cluster) error) error {
-	for _, c := range clusters {
+func (s *session) inTurn(ctx context.Context, byCluster [][]*probe, measure func(context.Context, []*probe) error) error {
+	for _, probes := range byCluster {
+		c := probes[0].cluster
 		if err := c.resume(ctx); err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
-		if err := errors.Join(measure(c), c.suspend()); err != nil {
+		if err := s.warmUp(ctx, probes[0]); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		if err := errors.Join(measure(ctx, probes), c.suspend()); err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
 	}
@@ -126,9 +129,6 @@ func inTurn(ctx context.Context, clusters []*cluster, measure func(*cluster) err
 
 // measureRates takes the probes of one cluster, of which the first has neither a filter nor parameters.
 func (s *session) measureRates(ctx context.Context, probes []*probe, base wordvectors.Set) error {
-	if err := s.warmUp(ctx, probes[0]); err != nil {
-		return err
-	}
 	for _, p := range probes {
 		measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
 		if err != nil {
@@ -199,9 +199,6 @@ func (s *session) warmUp(ctx context.Context, p *probe) error {
 }
 
 func (s *session) measureRound(ctx context.Context, probes []*probe) error {
-	if err := s.warmUp(ctx, probes[0]); err != nil {
-		return err
-	}
 	for _, p := range probes {
 		cost, err := p.cluster.costOf(ctx, s.options.round(), p.search)
 		if err != nil {
