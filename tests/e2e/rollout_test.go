@@ -200,7 +200,7 @@ func (d *deployment) restartDuringAStuckUpgrade(t *testing.T) {
 	first := d.Pods(t)[0]
 	step(t, "an upgrade to a missing image is stuck", func() {
 		d.Upgrade(t, release.Chart, d.values(t, "image: {repository: missing.invalid/qdrant, pullPolicy: Never}"))
-		d.awaitStatusText(t, "helm rollback")
+		d.awaitStatusText(t, "roll back")
 	})
 	step(t, "the server of "+first.Name+" is killed, and restarts on its revision", func() {
 		require.NoError(t, d.cluster.Kill(t.Context(), d.namespace, first.Name, "qdrant"))

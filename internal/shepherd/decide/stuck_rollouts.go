@@ -46,8 +46,8 @@ func failingRevision(f Snapshot, now time.Time) []Note {
 	for _, pod := range f.Pods {
 		fails := pod.Cause != "" && !pod.Deleting && unreadyFor(pod, now) >= time.Minute
 		if pod.Revision == set.Revision && fails {
-			text := fmt.Sprintf("revision %s fails in pod %s: %s; unless that ends by itself, run helm rollback, because any pod "+
-				"that is lost meanwhile gets that revision too (docs/operations/upgrade.md)", set.Revision, pod.Name, pod.Cause)
+			text := fmt.Sprintf("revision %s fails in pod %s: %s; unless that ends by itself, roll back, because any pod "+
+				"that is lost meanwhile gets that revision too (docs/operations/rollback.md)", set.Revision, pod.Name, pod.Cause)
 			return []Note{{Reason: RolloutStuck, Subject: set.Revision, Text: text, Warning: true}}
 		}
 	}

@@ -51,5 +51,6 @@ func TestAFailingRevisionIsNamed(t *testing.T) {
 	s.f.Pods[2].Cause = "its image cannot be pulled"
 	notes := failingRevision(s.f, now)
 	require.Len(t, notes, 1)
-	assert.Regexp(t, "revision new fails.*cannot be pulled.*helm rollback", notes[0].Text)
+	assert.Regexp(t, "revision new fails.*cannot be pulled.*roll back.*rollback.md", notes[0].Text)
+	assert.NotContains(t, notes[0].Text, "helm rollback", "under a HorizontalPodAutoscaler, that can change the number of pods")
 }
