@@ -82,7 +82,7 @@ func (o observation) problem(name string) error {
 	fullScan := min(3*threshold, serverThreshold)
 	lower := fmt.Sprintf(`{"optimizers_config": {"indexing_threshold": %d}}`, threshold)
 	patch := func(cause, body string) error {
-		return fmt.Errorf(slow, name, cause, "send PATCH /collections/"+name+" with "+body)
+		return fmt.Errorf(slow, name, cause, patchAdvice(name, body))
 	}
 	switch {
 	case o.status == "red":
@@ -115,13 +115,19 @@ func differingSettings(name string, peersBySettings map[string][]string) error {
 		peers := slices.Sorted(slices.Values(peersBySettings[settings]))
 		views = append(views, fmt.Sprintf("%s on %s", settings, strings.Join(peers, ", ")))
 	}
-	return fmt.Errorf("peers have different settings for collection %s: %s; send PATCH /collections/%s with those that you want",
-		name, strings.Join(views, "; "), name)
+	return fmt.Errorf("peers have different settings for collection %s: %s; %s",
+		name, strings.Join(views, "; "), patchAdvice(name, "those that you want"))
 }
 
 // redProblem names the peers on which an optimizer or an update has failed. The server stays red when the cause is gone.
 func redProblem(name string, peers []string) error {
 	peers = slices.Compact(slices.Sorted(slices.Values(peers)))
 	return fmt.Errorf("collection %s is red on %s; remove the cause that the server's log names, such as a lack of disk space, "+
-		`and then send PATCH /collections/%[1]s with {"optimizers_config": {}}`, name, strings.Join(peers, ", "))
+		"then %s", name, strings.Join(peers, ", "), patchAdvice(name, `{"optimizers_config": {}}`))
+}
+
+// patchAdvice names the precaution first, because a PATCH during an optimization can bring deleted points back. It does not ask
+// for the status green, which some of these collections cannot reach without the PATCH.
+func patchAdvice(name, body string) string {
+	return "stop the writers, let running optimizations end, and send PATCH /collections/" + name + " with " + body
 }
