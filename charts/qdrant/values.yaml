@@ -592,7 +592,7 @@ server:
   cors: false
   # -- Serve the dashboard at `/dashboard`. The dashboard asks for the API key.
   dashboard: true
-  # -- Log requests that take longer than this many seconds.
+  # -- Seconds from which a search is slow, so that `/issues` names the fields that it filters without an index.
   # @type: number|null
   # @min: 0
   slowQuerySecs: null
