@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -259,10 +257,7 @@ func (c *capacity) throttle(ctx context.Context, server *qdrantprocess.Server) {
 
 func (c *capacity) cpuSeconds(servers ...*qdrantprocess.Server) (sum float64) {
 	for _, server := range servers {
-		process, notFound := procfs.NewProc(server.PID())
-		stat, unread := process.Stat()
-		assert.NoError(c, cmp.Or(notFound, unread))
-		sum += stat.CPUTime()
+		sum += cpuSecondsOf(c.B, server.PID())
 	}
 	return sum
 }

@@ -1,129 +1,154 @@
 package proxy
 
 import (
+	"cmp"
 	"crypto/tls"
-	"crypto/x509"
-	"net"
+	"errors"
+	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
+	"github.com/qdrant/go-client/qdrant"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
-// word is a document with payload, as most have.
-type word struct {
-	ID     uint64    `vector:",id"`
-	Vector []float32 `vector:",vector,unnamed,size=100"`
-	Word   string    `vector:"word"`
-}
-
-// way is a way to a server, and what was measured on it in each round.
+// way is a server with some parts of the default installation, and what was measured on it in each round.
 type way struct {
-	name    string
-	words   *vector.Collection[word]
-	rates   []float64 // searches a second
-	medians []float64 // milliseconds
+	name              string
+	audit, tls, proxy bool
+
+	client *qdrant.Client
+	server *qdrantprocess.Server
+	nginx  *nginx
+	// cpu and latency are the milliseconds of one search.
+	cpu, latency []float64
 }
 
-// BenchmarkCost compares searches through the proxy, and searches over TLS, with searches on the server itself. A round measures each of
-// them once:
+// BenchmarkCost measures what the audit log, TLS and the proxy each add to a search. It needs Linux.
 //
-//	QDRANT_BIN=… go test -run '^$' -bench Cost -benchtime 9x ./tests/proxy
+//	QDRANT_BIN=… go test -v -run '^$' -bench Cost -benchtime 9x ./tests/proxy
 func BenchmarkCost(b *testing.B) {
-	data, err := wordvectors.Load(b.Context(), 100_000)
-	require.NoError(b, err)
-	plain := qdrantprocess.Start(b, 1, qdrantprocess.Options{Single: true, APIKey: key}).Servers[0]
-	proxy := start(b, plain, "limits: {requestsPerSecond: 1000000, connections: 1000}")
-	address, encrypted := serveTLS(b)
+	servertest.RequireBinary(b)
+	// Too few vectors for a graph: two graphs of the same vectors differ by more than these parts cost.
+	data := wordvectors.Clustered(1000, 384)
 	ways := []*way{
-		{name: "direct", words: open(b, plain.GRPC(), nil)},
-		{name: "proxy", words: open(b, proxy.GRPC, nil)},
-		{name: "tls", words: open(b, address, encrypted)},
+		{name: "direct"},
+		{name: "audit", audit: true},
+		{name: "tls", audit: true, tls: true},
+		{name: "proxy", audit: true, tls: true, proxy: true},
 	}
-	for _, w := range []*way{ways[0], ways[2]} { // the proxy leads to the first one
-		documents := func(yield func(word, error) bool) {
-			for row, v := range data.Base.Vectors {
-				if !yield(word{ID: uint64(row), Vector: v, Word: data.Base.Words[row]}, nil) {
-					return
-				}
-			}
-		}
-		_, err := w.words.Load(b.Context(), documents, vector.LoadOptions{DeferIndexing: vector.DeferAuto})
+	for _, w := range ways {
+		w.start(b)
+		require.NoError(b, workload.Create(b.Context(), w.client, workload.Collection{Name: "c", Dim: 384}))
+		_, err := workload.Load(b.Context(), w.client, "c", data.Base)
 		require.NoError(b, err)
-		info, err := w.words.AwaitIndexed(b.Context())
-		require.NoError(b, err)
-		require.GreaterOrEqual(b, info.Indexed, uint64(99_000), "searches would compare all vectors")
 	}
 	round := 0
 	for b.Loop() {
 		for _, w := range stat.RoundRobin(ways, round) {
-			w.search(b, data.Queries.Vectors)
+			w.measure(b, data.Queries.Vectors)
 		}
 		round++
 	}
 	for _, w := range ways {
-		rate, median := stat.SpreadOf(stat.Ratios(w.rates, ways[0].rates)), make([]float64, len(w.medians))
-		for i := range median {
-			median[i] = w.medians[i] - ways[0].medians[i]
-		}
-		more := stat.SpreadOf(median)
-		b.Logf("%s: %.0f searches a second, %.2f (%.2f–%.2f) of direct; median %.2f ms, %+.2f (%+.2f–%+.2f) ms", w.name,
-			stat.SpreadOf(w.rates).Median, rate.Median, rate.Min, rate.Max, stat.SpreadOf(w.medians).Median, more.Median, more.Min, more.Max)
-		b.ReportMetric(rate.Median, w.name+"/direct")
+		cpu, latency := stat.SpreadOf(w.cpu), stat.SpreadOf(w.latency)
+		b.Logf("%s: %.2f (%.2f–%.2f) CPU ms a search; one client waits %.2f (%.2f–%.2f) ms",
+			w.name, cpu.Median, cpu.Min, cpu.Max, latency.Median, latency.Min, latency.Max)
+		b.ReportMetric(cpu.Median, w.name+"-cpu-ms")
 	}
 }
 
-// search makes searches with 8 clients for 3 seconds.
-func (w *way) search(b *testing.B, queries [][]float32) {
+func (w *way) start(b *testing.B) {
 	b.Helper()
-	const clients, length = 8, 3 * time.Second
+	const values = "{collection: {shardNumber: 1}, quotas: {enabled: false}, proxy: {limits: {requestsPerSecond: 1000000}}}"
+	objects := chart.Render(b, values, chart.DefaultInstallation())
+	directory := b.TempDir()
+	options := qdrantprocess.Options{Env: []string{
+		fmt.Sprint("QDRANT__AUDIT__ENABLED=", w.audit),
+		fmt.Sprint("QDRANT__SERVICE__ENABLE_TLS=", w.tls),
+		fmt.Sprint("QDRANT__CLUSTER__P2P__ENABLE_TLS=", w.tls),
+	}}
+	var trust *tls.Config
+	var err error
+	if w.tls {
+		options.TLS = directory
+		trust, err = profile.WriteCertificate(directory, "q-qdrant."+chart.Namespace+".svc.cluster.local")
+		require.NoError(b, err)
+	}
+	cluster, err := profile.Start(b.Context(), directory, 1, objects.ConfigMap(b, chart.Fullname).Data["production.yaml"], options)
+	require.NoError(b, err)
+	b.Cleanup(cluster.Close)
+
+	w.server = cluster.Servers[0]
+	target := w.server.GRPC()
+	if w.proxy {
+		w.nginx = startRendered(b, directory, objects, profile.AddressesOf(w.server))
+		target = w.nginx.GRPC
+	}
+	w.client, err = workload.Connect(target, profile.APIKey, trust)
+	require.NoError(b, err)
+	b.Cleanup(func() { _ = w.client.Close() })
+}
+
+// measure takes the CPU time under many clients, so that waking an idle server does not count, and the latency without a queue.
+func (w *way) measure(b *testing.B, queries [][]float32) {
+	b.Helper()
+	before := w.cpuSeconds(b)
+	searches := len(w.search(b, 12, queries))
+	w.cpu = append(w.cpu, 1000*(w.cpuSeconds(b)-before)/float64(searches))
+	w.latency = append(w.latency, stat.LatencyOf(w.search(b, 1, queries)).P50)
+}
+
+// search returns the times of the searches that some clients make in two seconds.
+func (w *way) search(b *testing.B, clients int, queries [][]float32) []time.Duration {
+	b.Helper()
 	times := make([][]time.Duration, clients)
 	errs := make([]error, clients)
-	var next atomic.Int64
+	end := time.Now().Add(2 * time.Second)
 	var running sync.WaitGroup
-	begin := time.Now()
 	for i := range clients {
 		running.Go(func() {
-			for began := time.Now(); began.Sub(begin) < length && errs[i] == nil; began = time.Now() {
-				_, errs[i] = w.words.Search(b.Context(), vector.Nearest(queries[int(next.Add(1))%len(queries)]), vector.EF(64), vector.Limit(10))
+			for turn := i; time.Now().Before(end) && errs[i] == nil; turn += clients {
+				request := &qdrant.QueryPoints{CollectionName: "c", Query: qdrant.NewQueryDense(queries[turn%len(queries)])}
+				began := time.Now()
+				_, errs[i] = w.client.Query(b.Context(), request)
 				times[i] = append(times[i], time.Since(began))
 			}
 		})
 	}
 	running.Wait()
-	for _, err := range errs {
-		require.NoError(b, err)
+	require.NoError(b, errors.Join(errs...))
+	return slices.Concat(times...)
+}
+
+// cpuSeconds is the CPU time of the server and nginx so far.
+func (w *way) cpuSeconds(b *testing.B) float64 {
+	b.Helper()
+	sum := cpuSecondsOf(b, w.server.PID())
+	if w.proxy {
+		for _, worker := range w.nginx.Workers() {
+			sum += cpuSecondsOf(b, worker.PID)
+		}
 	}
-	all := slices.Concat(times...)
-	w.rates = append(w.rates, float64(len(all))/time.Since(begin).Seconds())
-	w.medians = append(w.medians, stat.LatencyOf(all).P50)
+	return sum
 }
 
-func open(b *testing.B, target string, encrypted *tls.Config) *vector.Collection[word] {
+func cpuSecondsOf(b *testing.B, pid int) float64 {
 	b.Helper()
-	db, err := vector.Connect(b.Context(), vector.Config{Target: target, APIKey: key, TLS: encrypted})
-	require.NoError(b, err)
-	b.Cleanup(func() { _ = db.Close() })
-	words, err := vector.Open[word](b.Context(), db, "words", vector.Shards(2), vector.Segments(2), vector.IndexFrom(1000))
-	require.NoError(b, err)
-	return words
-}
-
-// serveTLS runs a server whose ports all speak TLS, and returns its gRPC address.
-func serveTLS(b *testing.B) (address string, client *tls.Config) {
-	b.Helper()
-	directory := b.TempDir()
-	certificate := certificatetest.NewAuthority(b).Issue(b, x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
-	certificate.Write(b, directory)
-	server := qdrantprocess.Start(b, 1, qdrantprocess.Options{Single: true, APIKey: key, TLS: directory}).Servers[0]
-	return server.GRPC(), &tls.Config{RootCAs: certificate.Pool(b), MinVersion: tls.VersionTLS12}
+	process, notFound := procfs.NewProc(pid)
+	status, unread := process.Stat()
+	assert.NoError(b, cmp.Or(notFound, unread))
+	return status.CPUTime()
 }
