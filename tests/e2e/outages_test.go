@@ -32,7 +32,6 @@ affinity:
   podAntiAffinity:
     requiredDuringSchedulingIgnoredDuringExecution:
       - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: qdrant}}}
-lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
 updateVolumeFsOwnership: false
 containerSecurityContext: {capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}
 `
