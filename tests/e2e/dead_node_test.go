@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -61,7 +60,7 @@ func TestDeadNode(t *testing.T) {
 		d.deletePod(t, leader)
 		said, _ := io.ReadAll(log) // it ends with the pod
 		// On a slow host, the wait for the new leader can end first.
-		assert.Regexp(t, "handed the leadership over|stopping without a handover.*deadline exceeded", string(said))
+		assert.Regexp(t, "handed the leadership over|stopping without a handover.*the new leader", string(said))
 		t.Log(regexp.MustCompile(`.*(handed the|without a handover).*`).FindString(string(said)))
 	})
 }
@@ -182,7 +181,10 @@ func (s *outageScene) awaitWrites(t *testing.T) {
 	require.NoError(t, s.ledgers[0].AwaitWrites(ctx, 5*outageRate/len(s.ledgers)))
 }
 
-// busiestNode returns the node of the pod that has logged most of the client's recent requests, or of the first if none logs them.
+// loggedSearch is in the path of a client's search, over REST and over gRPC.
+var loggedSearch = regexp.MustCompile(`(?i)points/query`)
+
+// busiestNode returns the node of the pod that has logged most of the client's recent searches.
 func (s *outageScene) busiestNode(t *testing.T, pods []corev1.Pod, container string) string {
 	t.Helper()
 	busiest, most := pods[0], 0
@@ -190,11 +192,12 @@ func (s *outageScene) busiestNode(t *testing.T, pods []corev1.Pod, container str
 	for _, pod := range pods {
 		log, err := s.d.cluster.CoreV1().Pods(s.d.namespace).GetLogs(pod.Name, recent).DoRaw(t.Context())
 		require.NoError(t, err)
-		if requests := strings.Count(string(log), "\n"); requests > most {
-			busiest, most = pod, requests
+		if searches := len(loggedSearch.FindAll(log, -1)); searches > most {
+			busiest, most = pod, searches
 		}
 	}
-	t.Logf("pod %s on node %s has logged %d recent requests", busiest.Name, busiest.Spec.NodeName, most)
+	require.Positive(t, most, "no pod logs the client's searches, so its node is unknown")
+	t.Logf("pod %s on node %s has logged %d recent searches", busiest.Name, busiest.Spec.NodeName, most)
 	return busiest.Spec.NodeName
 }
 

@@ -26,7 +26,11 @@ import (
 // do not meet the restricted Pod Security Standard, which the namespaces of the tests enforce.
 const officialValues = `
 replicaCount: 3
-config: {telemetry_disabled: true, storage: {performance: {update_rate_limit: 4}}}
+config:
+  telemetry_disabled: true
+  storage: {performance: {update_rate_limit: 4}}
+  # The log must show which server has a client of gRPC.
+  log_level: INFO,qdrant::tonic::logging=TRACE
 service: {type: NodePort}
 affinity:
   podAntiAffinity:
