@@ -228,6 +228,7 @@ suites:
     uses: []
   - name: comparison
     subject: the outages of dead nodes and restarts, beside the official chart
+    minutes: 45
     breaksNodes: true
     defaultPeriods: true
     onRequest: true
