@@ -139,7 +139,6 @@ func TestOnlyLargeLoadsMayDownload(t *testing.T) {
 	require.NoError(t, err)
 	may := map[string]string{
 		"internal/dev/bench/words.go": "the benchmark",
-		"tests/proxy/cost_test.go":    "a benchmark, which `make test` does not run",
 		"tests/e2e":                   "10,000 vectors and more",
 		"tools/gen/main.go":           "it makes the file of frequent words",
 	}
