@@ -1,6 +1,7 @@
 package render
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -78,8 +79,36 @@ func TestSpreadRequestsTieNoClientToAPod(t *testing.T) {
 	want := maps.Clone(o.Service(t, "q-qdrant-upstream").Spec.Selector)
 	want["statefulset.kubernetes.io/pod-name"] = "q-qdrant-0"
 	assert.Equal(t, want, o.Service(t, "q-qdrant-snapshots").Spec.Selector)
-	withAffinity := chart.Render(t, "{proxy: {spreadRequests: false}, loadBalancer: {sessionAffinity: true}}", chart.DefaultInstallation())
-	assert.NotContains(t, withAffinity.Notes, warning)
+}
+
+// The rows with spread requests and affinity are a release whose reused values are older than proxy.spreadRequests.
+func TestTheLoadBalancerHasAffinityOnlyWhereClientsNeedIt(t *testing.T) {
+	t.Parallel()
+	const values = `
+proxy: {spreadRequests: %t}
+loadBalancer:
+  sessionAffinity: true
+  annotations: {service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: %s}`
+	const sticky, notSticky = `"stickiness.enabled=true,stickiness.type=source_ip"`, "stickiness.enabled=false"
+	for name, c := range map[string]struct {
+		spread              bool
+		attributes, warning string
+	}{
+		"spread":                  {spread: true, attributes: notSticky},
+		"spread on another cloud": {spread: true, attributes: "null"},
+		"spread but sticky":       {spread: true, attributes: sticky, warning: "Set stickiness.enabled=false"},
+		"tied":                    {attributes: sticky},
+		"tied on another cloud":   {attributes: "null"},
+		"tied but not sticky":     {attributes: notSticky, warning: "Set stickiness.enabled=true"},
+	} {
+		o := chart.Render(t, fmt.Sprintf(values, c.spread, c.attributes), chart.DefaultInstallation())
+		assert.Equal(t, c.spread, o.Service(t, "q-qdrant-lb").Spec.SessionAffinity == "", name)
+		if c.warning == "" {
+			assert.NotContains(t, o.Notes, "stickiness", name)
+			continue
+		}
+		assert.Contains(t, o.Notes, c.warning, name)
+	}
 }
 
 func TestTheProxiesNeedTwoNodesIfThePeersDo(t *testing.T) {

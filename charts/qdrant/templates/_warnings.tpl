@@ -15,9 +15,7 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
 {{- include "qdrant.warnings.entrance" . }}
-{{- if and (include "qdrant.entrance.affinity" .) $v.loadBalancer.enabled (not $v.loadBalancer.sessionAffinity) }}
-the load balancer has no session affinity, so its clients may not find their snapshots. Set loadBalancer.sessionAffinity=true, and turn on the stickiness of your cloud (docs/operations/proxy.md).
-{{- end }}
+{{- if $v.loadBalancer.enabled }}{{ include "qdrant.warnings.affinity" . }}{{ end }}
 {{- include "qdrant.warnings.cpuTarget" . }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
@@ -39,6 +37,19 @@ the {{ .command }} Job has no identity in Azure. Add azure.workload.identity/cli
 {{- if and $limit (or (not $before) (lt (include "qdrant.amount" $limit | float64) (include "qdrant.amount" $before | float64))) }}
 resources.limits.memory is {{ $limit }}, and the running pods have {{ $before | default "no limit" }}. Raise it if their data needs more.
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A line about a load balancer whose affinity differs from that of the Services. AWS takes it from an annotation. */}}
+{{- define "qdrant.warnings.affinity" -}}
+{{- $needsAffinity := include "qdrant.entrance.affinity" . }}
+{{- $annotations := toJson .Values.loadBalancer.annotations }}
+{{- if and $needsAffinity (not .Values.loadBalancer.sessionAffinity) }}
+the load balancer has no session affinity, so its clients may not find their snapshots. Set loadBalancer.sessionAffinity=true, and turn on the stickiness of your cloud (docs/operations/proxy.md).
+{{- else if and $needsAffinity (contains "stickiness.enabled=false" $annotations) }}
+on AWS, the load balancer has no session affinity, so its clients may not find their snapshots. Set stickiness.enabled=true,stickiness.type=source_ip in loadBalancer.annotations (docs/operations/proxy.md).
+{{- else if and (include "qdrant.proxy.spreadsRequests" .) (contains "stickiness.enabled=true" $annotations) }}
+on AWS, the load balancer ties each client to one node, despite proxy.spreadRequests. Set stickiness.enabled=false in loadBalancer.annotations (docs/operations/proxy.md).
 {{- end }}
 {{- end }}
 

@@ -17,7 +17,7 @@ spec:
   externalTrafficPolicy: {{ .Values.loadBalancer.externalTrafficPolicy }}
   {{- include "qdrant.service.families" . | nindent 2 }}
   {{- if .Values.loadBalancer.sessionAffinity }}
-  {{- include "qdrant.service.affinity" . | nindent 2 }}
+  {{- include "qdrant.entrance.affinity" . | nindent 2 }}
   {{- end }}
   selector:
     {{- include "qdrant.entrance.selectorLabels" . | nindent 4 }}
