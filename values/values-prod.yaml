@@ -12,7 +12,7 @@
 # - the EBS CSI driver (storageClass); elsewhere, add values-gke.yaml, values-aks.yaml or values-eks-auto.yaml
 # - permission to create admission policies (guard)
 replicas: 3
-# Writes wait for an election when the leader restarts, and half the server's tick period halves that wait.
+# Writes wait for an election when the leader fails, and half the server's tick period halves that wait.
 cluster: {tickPeriodMs: 50}
 
 resources:

@@ -360,6 +360,9 @@ func (db *DB) HasCollection(ctx context.Context, name string) (bool, error) {
 
 // DropCollection deletes a collection with all its points. It returns no error if the collection does not exist. It
 // does not accept an alias.
+//
+// The server answers before all peers have applied the delete. On a cluster, an Open of the same name right afterwards
+// can still find the old collection, and then creates none.
 func (db *DB) DropCollection(ctx context.Context, name string) error {
 	err := wrap("deleting collection "+name, db.Raw().DeleteCollection(ctx, name))
 	if errors.Is(err, ErrNotFound) {
