@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // Versions of podman-compose: the newest, and an old one that distributions still have.
@@ -32,7 +34,7 @@ func TestPodmanComposeReadsTheSameEnvironment(t *testing.T) {
 	file := filepath.Join(root, "compose", "compose.yaml")
 	bin := t.TempDir()
 	// It asks for the version of podman, also when it only reads files.
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "podman"), []byte("#!/bin/sh\necho podman version 5.0.0\n"), 0o700))
+	programtest.Write(t, filepath.Join(bin, "podman"), []byte("#!/bin/sh\necho podman version 5.0.0\n"))
 
 	for _, version := range podmanComposes {
 		t.Run(version, func(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 )
@@ -63,7 +64,7 @@ func (p *pod) path(name string) string { return filepath.Join(p.home, name) }
 
 func (p *pod) put(name, text string) {
 	require.NoError(p.t, os.MkdirAll(filepath.Dir(p.path(name)), 0o750))
-	require.NoError(p.t, os.WriteFile(p.path(name), []byte(text), 0o700))
+	programtest.Write(p.t, p.path(name), []byte(text))
 }
 
 func (p *pod) glob(pattern string) []string {

@@ -15,6 +15,8 @@ import (
 	"github.com/gofrs/flock"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 const (
@@ -234,7 +236,7 @@ func programs(t *testing.T, scripts map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, script := range scripts {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script), 0o755))
+		programtest.Write(t, filepath.Join(dir, name), []byte("#!/bin/sh\n"+script))
 	}
 	return "PATH=" + dir + string(os.PathListSeparator) + os.Getenv("PATH")
 }
@@ -244,7 +246,7 @@ func TestCIRunLooksForDocker(t *testing.T) {
 	t.Parallel()
 	lab := t.TempDir()
 	for name, script := range map[string]string{"up": "exit 0", "env": "exit 0"} {
-		require.NoError(t, os.WriteFile(filepath.Join(lab, name), []byte("#!/bin/sh\n"+script), 0o755))
+		programtest.Write(t, filepath.Join(lab, name), []byte("#!/bin/sh\n"+script))
 	}
 	for _, test := range []struct{ name, lab, docker, says string }{
 		{"an_image_is_missing", lab, `[ "$1" = info ]`, "cannot be pulled: load it into the Docker engine"},

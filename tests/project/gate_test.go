@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // words runs a command in the root of the repository, apart from the make that may be running this test.
@@ -30,7 +31,7 @@ func words(t *testing.T, program string, arguments ...string) []string {
 func packagesOf(t *testing.T, target string) []string {
 	t.Helper()
 	bin := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "gotestsum"), []byte("#!/bin/sh\necho \"$@\"\n"), 0o755))
+	programtest.Write(t, filepath.Join(bin, "gotestsum"), []byte("#!/bin/sh\necho \"$@\"\n"))
 	said := words(t, "make", target, "RACE=1", "gotestsum=", "SUMMARY=:", "BIN="+bin, "RESULTS="+bin)
 	return slices.DeleteFunc(said, func(word string) bool { return !strings.HasPrefix(word, rootModule) })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
@@ -71,7 +72,7 @@ func TestWorkflowsProvideWhatSuitesNeed(t *testing.T) {
 func TestMakeImagesPullsWhatSuitesNeed(t *testing.T) {
 	slowtest.Skip(t)
 	path := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(path, "docker"), []byte("#!/bin/sh\n[ $1 != image ] && echo $2\n"), 0o755))
+	programtest.Write(t, filepath.Join(path, "docker"), []byte("#!/bin/sh\n[ $1 != image ] && echo $2\n"))
 	pulled := func(suite string) []string {
 		command := exec.CommandContext(t.Context(), "make", "--silent", "--no-print-directory", "images", "SUITE="+suite)
 		command.Dir, command.Stderr = root, os.Stderr

@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -99,7 +100,7 @@ func newPeer(t *testing.T, pod, values string) *peer {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, name), 0o755))
 	}
 	executable := func(path, text string) {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, path), []byte("#!"+shell+"\n"+text), 0o755))
+		programtest.Write(t, filepath.Join(dir, path), []byte("#!"+shell+"\n"+text))
 	}
 	executable("qdrant", `printf '%s\n' "$$" "$(ulimit -Sn)" "$(ulimit -Hn)" "$@" > started.tmp && mv started.tmp started; exit 7`+"\n")
 	// timeout 5 bash -c "</dev/tcp/HOST/6335": the peer answers if there is a file of its name. If the file has a text, that is the error.
@@ -446,7 +447,7 @@ func (p *peer) ask(t *testing.T, port int) {
 func underShepherd(t *testing.T, name, server string) *peer {
 	t.Helper()
 	p := newPeer(t, name, withShepherd)
-	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "qdrant"), []byte("#!"+bash(t)+"\n"+server+"\n"), 0o755))
+	programtest.Write(t, filepath.Join(p.dir, "qdrant"), []byte("#!"+bash(t)+"\n"+server+"\n"))
 	require.NoError(t, os.MkdirAll(filepath.Join(p.dir, "shepherd"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "shepherd", "arguments"), []byte("--uri\nhttp://x:6335\n"), 0o644))
 	p.sleeps(t, "3")
@@ -456,7 +457,7 @@ func underShepherd(t *testing.T, name, server string) *peer {
 // sleeps makes every sleep of the script last so many seconds.
 func (p *peer) sleeps(t *testing.T, seconds string) {
 	t.Helper()
-	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "bin", "sleep"), []byte("#!"+bash(t)+"\nexec /bin/sleep "+seconds+"\n"), 0o755))
+	programtest.Write(t, filepath.Join(p.dir, "bin", "sleep"), []byte("#!"+bash(t)+"\nexec /bin/sleep "+seconds+"\n"))
 }
 
 // terminate sends SIGTERM to the script once the server runs, and after what is to happen before.
@@ -628,7 +629,7 @@ func TestKeysThatEndInALineFeed(t *testing.T) {
 	for key, want := range map[string]string{"abc\n": "[abc] [a b] [unset]\n", "\n": ""} {
 		p := newPeer(t, "q-qdrant-0", `{replicas: 1, cluster: {enabled: false}}`)
 		stub := `echo "[$QDRANT__SERVICE__API_KEY] [$QDRANT__SERVICE__ALT_API_KEY] [${QDRANT__SERVICE__READ_ONLY_API_KEY-unset}]"`
-		require.NoError(t, os.WriteFile(filepath.Join(p.dir, "qdrant"), []byte(stub), 0o755))
+		programtest.Write(t, filepath.Join(p.dir, "qdrant"), []byte(stub))
 		p.cmd.Env = append(p.cmd.Env, "QDRANT__SERVICE__API_KEY="+key, "QDRANT__SERVICE__ALT_API_KEY=a b\r\n", "QDRANT__SERVICE__READ_ONLY_API_KEY=\n")
 		seen, err := p.cmd.Output()
 		assert.Equal(t, want, string(seen))

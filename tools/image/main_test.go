@@ -21,6 +21,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // largest is what the image may have, uncompressed. Code that executes a text/template adds 30 MB, because the linker
@@ -94,7 +96,7 @@ func checkFiles(t *testing.T, image v1.Image) {
 	}
 	if runtime.GOOS == "linux" {
 		path := filepath.Join(t.TempDir(), "shepherd")
-		require.NoError(t, os.WriteFile(path, files["shepherd"], 0o700))
+		programtest.Write(t, path, files["shepherd"])
 		said, err := exec.CommandContext(t.Context(), path, "version").CombinedOutput()
 		require.NoError(t, err)
 		assert.Equal(t, "1.2.3\n", string(said))

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 func TestRun(t *testing.T) {
@@ -35,7 +37,7 @@ func TestRun(t *testing.T) {
 			shellcheck := ""
 			if test.shellcheck != "" {
 				shellcheck = filepath.Join(t.TempDir(), "shellcheck")
-				require.NoError(t, os.WriteFile(shellcheck, []byte("#!/bin/sh\n"+test.shellcheck+"\n"), 0o700))
+				programtest.Write(t, shellcheck, []byte("#!/bin/sh\n"+test.shellcheck+"\n"))
 			}
 			path := filepath.Join(t.TempDir(), test.file)
 			require.NoError(t, os.WriteFile(path, []byte(test.text), 0o600))

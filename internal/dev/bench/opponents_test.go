@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 func TestAllOpponentsAreThoseThatAreThere(t *testing.T) {
@@ -19,7 +20,7 @@ func TestAllOpponentsAreThoseThatAreThere(t *testing.T) {
 		t.Skip("SKIP: there is no /bin/sh")
 	}
 	bfb := filepath.Join(t.TempDir(), "bfb")
-	require.NoError(t, os.WriteFile(bfb, []byte("#!/bin/sh\necho bfb 0.9\n"), 0o700))
+	programtest.Write(t, bfb, []byte("#!/bin/sh\necho bfb 0.9\n"))
 	o := Options{Phases: Phases(), Against: []string{againstAll}, Bfb: bfb, Python: filepath.Join(t.TempDir(), "nowhere")}
 
 	found, err := findOpponents(t.Context(), o)

@@ -23,6 +23,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/bench"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 )
 
@@ -271,7 +272,7 @@ func TestAServerThatEndsAtOnceIsShown(t *testing.T) {
 		t.Skip("SKIP: there is no /bin/sh")
 	}
 	binary := filepath.Join(t.TempDir(), "qdrant")
-	require.NoError(t, os.WriteFile(binary, []byte("#!/bin/sh\necho no space left; exit 3\n"), 0o700))
+	programtest.Write(t, binary, []byte("#!/bin/sh\necho no space left; exit 3\n"))
 	_, _, _, err := bench.StartServer(t.Context(), binary)
 	require.ErrorContains(t, err, "no space left")
 }

@@ -20,6 +20,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // tarballOf packs a document as the package does.
@@ -181,7 +183,7 @@ func TestRegistry(t *testing.T) {
 	assert.Equal(t, "https://mirror.example/npm", found)
 
 	npm := filepath.Join(t.TempDir(), "npm")
-	require.NoError(t, os.WriteFile(npm, []byte("#!/bin/sh\necho https://of-npm.example/\n"), 0o755))
+	programtest.Write(t, npm, []byte("#!/bin/sh\necho https://of-npm.example/\n"))
 	t.Setenv("NPM_CONFIG_REGISTRY", "")
 	t.Setenv("PATH", filepath.Dir(npm))
 	found, err = registry(t.Context())

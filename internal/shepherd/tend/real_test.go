@@ -23,6 +23,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -178,7 +179,7 @@ func TestARealSurvivor(t *testing.T) {
 	require.NoError(t, err)
 	wrapper := filepath.Join(t.TempDir(), "qdrant")
 	script := fmt.Sprintf("#!/bin/sh\nif rm %s 2>/dev/null; then exec '%s' --reinit \"$@\"; fi\nexec '%s' \"$@\"\n", once, binary, binary)
-	require.NoError(t, os.WriteFile(wrapper, []byte(script), 0o700))
+	programtest.Write(t, wrapper, []byte(script))
 	cluster := qdrantprocess.Start(t, 3, qdrantprocess.Options{Binary: wrapper})
 	survivor := cluster.Servers[0]
 	client := clusterapi.New(survivor.URL(), "")

@@ -3,7 +3,6 @@
 package release
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 )
 
@@ -18,7 +18,7 @@ import (
 func script(t *testing.T, name string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
-	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\necho \"${0##*/} $*\"\n"), 0o700))
+	programtest.Write(t, path, []byte("#!/bin/sh\necho \"${0##*/} $*\"\n"))
 	return path
 }
 
@@ -52,7 +52,7 @@ func TestRequireNamesTheCommandThatIsMissing(t *testing.T) {
 
 func TestAFailureCarriesWhatTheCommandSaid(t *testing.T) {
 	failing := filepath.Join(t.TempDir(), "failing")
-	require.NoError(t, os.WriteFile(failing, []byte("#!/bin/sh\necho conflict with the autoscaler >&2\nexit 1\n"), 0o700))
+	programtest.Write(t, failing, []byte("#!/bin/sh\necho conflict with the autoscaler >&2\nexit 1\n"))
 	t.Setenv(Variable, failing)
 	err := New(t, &cluster.Cluster{Kubeconfig: "kubeconfig"}, "space", "q").RollbackE(t, 1)
 	assert.ErrorContains(t, err, "failing rollback to 1 of release q: ")
@@ -61,7 +61,7 @@ func TestAFailureCarriesWhatTheCommandSaid(t *testing.T) {
 
 func TestAnUpgradeInstallsNothing(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "program")
-	require.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\n[ $1 = upgrade ] || { echo release: not found >&2; exit 1; }\n"), 0o700))
+	programtest.Write(t, program, []byte("#!/bin/sh\n[ $1 = upgrade ] || { echo release: not found >&2; exit 1; }\n"))
 	t.Setenv(Variable, program)
 	err := New(t, &cluster.Cluster{Kubeconfig: "kubeconfig"}, "space", "q").UpgradeE(t, Chart, Values{})
 	assert.ErrorContains(t, err, "release: not found")

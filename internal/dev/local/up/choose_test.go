@@ -11,13 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/controlplane"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // script writes a program that prints a line and ends with a code.
 func script(t *testing.T, directory, name, line string, code int) string {
 	t.Helper()
 	path := filepath.Join(directory, name)
-	require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\necho %s\nexit %d\n", line, code), 0o755))
+	programtest.Write(t, path, fmt.Appendf(nil, "#!/bin/sh\necho %s\nexit %d\n", line, code))
 	return path
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/programtest"
 )
 
 // containerdStore is Docker with the containerd image store: a node imports an archive only if it was saved for one
@@ -31,7 +33,7 @@ esac
 func TestImagesAreLoadedFromTheContainerdImageStore(t *testing.T) {
 	path := t.TempDir()
 	t.Setenv("PATH", path)
-	require.NoError(t, os.WriteFile(filepath.Join(path, "docker"), []byte(containerdStore), 0o755))
+	programtest.Write(t, filepath.Join(path, "docker"), []byte(containerdStore))
 	script(t, path, "make", "built", 0)
 	script(t, path, "kind", "another-cluster", 0)
 	settings := newSettings(t)
