@@ -28,6 +28,27 @@ func TestACreationThatTakesTheConsensusTooLong(t *testing.T) {
 	openShelf(t, db)
 }
 
+// TestAnIndexThatAnotherApplicationWaitsFor: Given a server that ends its wait for a payload index, because the consensus has lost
+// an equal request; When the collection is opened; Then it has the index.
+func TestAnIndexThatAnotherApplicationWaitsFor(t *testing.T) {
+	t.Parallel()
+	db, cluster := connect(t, 1)
+	cluster.Server(0).FailCalls(qdranttest.CallFault{
+		Method: "Points/CreateFieldIndex", Times: 1, Code: codes.Internal,
+		Message: "Service internal error: Error occurred while waiting for consensus operation. Channel sender dropped (channel closed)",
+	})
+	type tagged struct {
+		ID     string    `vector:",id"`
+		Vector []float32 `vector:",vector,size=2"`
+		Tag    string    `vector:",index"`
+	}
+	c, err := vector.Open[tagged](t.Context(), db, "tagged")
+	require.NoError(t, err)
+	info, err := c.Info(t.Context())
+	require.NoError(t, err)
+	assert.Len(t, info.Raw.GetPayloadSchema(), 1)
+}
+
 func TestOpenCreatesWhatTheTagsAndSettingsSay(t *testing.T) {
 	t.Parallel()
 	db, _ := connect(t, 3)

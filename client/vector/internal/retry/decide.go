@@ -104,6 +104,7 @@ var phrases = []string{
 	"Operation cancelled",                           // storage/src/content_manager/errors.rs: its work was dropped, as in a stop
 	"leader is not established",                     // storage/src/content_manager/consensus_manager.rs
 	"Waiting for consensus operation commit failed", // the same
+	"while waiting for consensus operation",         // the same: an equal request, whose wait this one had joined, has timed out
 }
 
 // Away reports whether the server says by this error that a replica, a leader or a peer is away.
