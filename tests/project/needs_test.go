@@ -81,7 +81,8 @@ func TestMakeImagesPullsWhatSuitesNeed(t *testing.T) {
 		require.NoError(t, err)
 		return strings.Fields(string(out))
 	}
-	assert.ElementsMatch(t, []string{images.Node(), images.Qdrant(), images.MetricsServer, images.QdrantPrevious}, pulled("core,upgrades"))
+	needed := []string{images.Node(), images.Qdrant(), images.MetricsServer, images.QdrantPrevious, images.Nginx}
+	assert.ElementsMatch(t, needed, pulled("core,upgrades"))
 	all := pulled("")
 	for _, image := range needs.Images {
 		assert.Contains(t, all, image)
