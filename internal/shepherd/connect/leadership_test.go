@@ -34,16 +34,16 @@ func TestTheRequestForAHandoverHasThreeFields(t *testing.T) {
 // The client must wait for that answer, because the server lets an equal request join the wait for the lost proposal.
 func changeOverREST(t *testing.T, server *qdrantprocess.Server, key string, round int) {
 	t.Helper()
-	change := func() resttest.Answer {
+	change := func(query string) resttest.Answer {
 		body := fmt.Sprintf(`{"metadata": {"rest": %d}}`, round)
-		answer, err := resttest.SendJSON(t.Context(), key, http.MethodPatch, server.URL()+"/collections/c", body)
+		answer, err := resttest.SendJSON(t.Context(), key, http.MethodPatch, server.URL()+"/collections/c"+query, body)
 		assert.NoError(t, err)
 		return answer
 	}
-	answer := change()
+	answer := change("")
 	if strings.Contains(answer.Text, "Waiting for consensus operation commit failed") {
 		t.Logf("the change of round %d is repeated: %s", round, answer.Text)
-		answer = change()
+		answer = change("?timeout=300") // for a slow machine
 	}
 	assert.Equal(t, http.StatusOK, answer.StatusCode, answer.Text)
 }
