@@ -144,7 +144,7 @@ collection:
   # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it
-  # reconnects. With 2 of 3 replicas, no acknowledged write is lost.
+  # reconnects. With 2 of 3 replicas that is rare, but still possible (docs/limits.md).
   # @type: integer|null
   # @default: the server's 1
   # @min: 1

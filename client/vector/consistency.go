@@ -49,7 +49,9 @@ type WriteOrdering int
 const (
 	// WriteWeak lets any replica accept a write. Concurrent writes can be applied in different orders.
 	WriteWeak WriteOrdering = 1 + iota
-	// WriteMedium sends writes through a leader, which can change.
+	// WriteMedium sends writes through a leader, which can change. Avoid it: a peer that is cut off from the others makes
+	// itself the leader and acknowledges writes alone, whatever the write consistency factor, and those writes are lost.
+	// Give each id one writer, or use WriteStrong.
 	WriteMedium
 	// WriteStrong sends writes through a fixed leader. Writes fail while it is unavailable.
 	WriteStrong

@@ -21,14 +21,14 @@ import (
 const overlappingPoints = 300
 
 // BenchmarkOrdering has two clients write each point at once, through different peers. It measures on how many points the
-// replicas then differ, and the time of a write, in alternating rounds with the orderings weak and medium.
+// replicas then differ, and the time of a write, in alternating rounds with the orderings weak and strong.
 func BenchmarkOrdering(b *testing.B) {
 	c := clusterOf(b, b.Context(), 3, 2)
 	var clients []*qdrant.Client
 	for _, server := range c.Servers {
 		clients = append(clients, connect(b, server))
 	}
-	orderings := []qdrant.WriteOrderingType{qdrant.WriteOrderingType_Weak, qdrant.WriteOrderingType_Medium}
+	orderings := []qdrant.WriteOrderingType{qdrant.WriteOrderingType_Weak, qdrant.WriteOrderingType_Strong}
 	took, differing := map[qdrant.WriteOrderingType]time.Duration{}, map[qdrant.WriteOrderingType]int{}
 	for b.Loop() {
 		for _, ordering := range orderings {
