@@ -40,6 +40,8 @@ const (
 	temporaries
 	// recoveries are the other transfers, and the differences that may be over.
 	recoveries
+	// suspects share the budget of recoveries, and must not delay those: balancing and volume snapshots wait for them.
+	suspects
 	walk
 	lanes
 )
@@ -79,9 +81,10 @@ type run struct {
 
 // New returns a Comparer, and registers its metrics.
 func New(settings Settings, log *slog.Logger, registerer prometheus.Registerer) (*Comparer, error) {
+	recoveryBudget := rate.NewLimiter(recoveryRate, recoveryRate)
 	c := &Comparer{
 		settings: settings, log: log, notBefore: map[string]time.Time{}, position: rand.IntN(1 << 20), //nolint:gosec // no secret
-		budgets: [lanes]*rate.Limiter{recoveries: rate.NewLimiter(recoveryRate, recoveryRate), walk: rate.NewLimiter(rate.Limit(settings.RequestsPerMinute)/60, 1)},
+		budgets: [lanes]*rate.Limiter{recoveries: recoveryBudget, suspects: recoveryBudget, walk: rate.NewLimiter(rate.Limit(settings.RequestsPerMinute)/60, 1)},
 		compared: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "shepherd_comparisons_total", Help: "Comparisons of the replicas of a shard, by result: equal, different or failed.",
 		}, []string{"result"}),
@@ -89,7 +92,7 @@ func New(settings Settings, log *slog.Logger, registerer prometheus.Registerer) 
 			Name: "shepherd_differing_points", Help: "Points on which the Active replicas of a shard differ at least. A shard without a known difference has no series.",
 		}, []string{"collection", "shard"}),
 		pending: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "shepherd_comparisons_pending", Help: "Replicas that have yet to be compared after a transfer or a recovery.",
+			Name: "shepherd_comparisons_pending", Help: "Comparisons of replicas that are due after a transfer or a recovery.",
 		}),
 	}
 	for _, result := range []string{"equal", "different", "failed"} {
@@ -136,7 +139,7 @@ func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State 
 			c.runs[l] = c.begin(ctx, l, j, o)
 		}
 	}
-	c.pending.Set(float64(len(s.Transfers)))
+	c.pending.Set(float64(len(s.Transfers) + len(s.Suspects)))
 	c.differing.Reset()
 	for _, d := range s.Differences {
 		c.differing.WithLabelValues(d.Shard.Collection, strconv.Itoa(int(d.Shard.Shard))).Set(float64(d.Points))
@@ -164,22 +167,36 @@ func (c *Comparer) next(l lane, s State, o Observation) (job, bool) {
 	if l == walk {
 		return c.nextOfWalk(s, o)
 	}
-	var jobs []job
-	for _, t := range s.Transfers {
-		if t.Stage == plan.Comparing && s.laneOf(t) == l {
-			jobs = append(jobs, t.job(p))
-		}
-	}
-	for _, d := range s.Differences {
-		if l == recoveries && !s.transferred(d.Shard) {
-			jobs = append(jobs, jobOf(p, d.Shard))
-		}
-	}
-	jobs = slices.DeleteFunc(jobs, func(j job) bool { return !j.possible(p) || c.notBefore[j.key()].After(p.At) })
+	jobs := slices.DeleteFunc(s.jobsOf(l, o), func(j job) bool { return !j.possible(p) || c.notBefore[j.key()].After(p.At) })
 	if len(jobs) == 0 {
 		return job{}, false
 	}
 	return slices.MinFunc(jobs, func(a, b job) int { return c.notBefore[a.key()].Compare(c.notBefore[b.key()]) }), true
+}
+
+// jobsOf returns the jobs that wait in a lane other than the walk.
+func (s State) jobsOf(l lane, o Observation) (jobs []job) {
+	for _, t := range s.Transfers {
+		if t.Stage == plan.Comparing && s.laneOf(t) == l {
+			jobs = append(jobs, t.job(o.Cluster))
+		}
+	}
+	for _, d := range s.Differences {
+		if l == recoveries && !s.transferred(d.Shard) {
+			jobs = append(jobs, s.wholeJob(o.Cluster, d.Shard))
+		}
+	}
+	// The replicas of a restore differ for a while.
+	if l != suspects || o.Copying {
+		return jobs
+	}
+	differing := s.Differing()
+	for _, one := range s.Suspects {
+		if !s.transferred(one.Shard) && !differing[one.Shard] {
+			jobs = append(jobs, s.wholeJob(o.Cluster, one.Shard))
+		}
+	}
+	return jobs
 }
 
 func (s State) laneOf(t Transfer) lane {
@@ -208,7 +225,10 @@ func (c *Comparer) nextOfWalk(s State, o Observation) (job, bool) {
 	differing := s.Differing()
 	for range shards {
 		c.position++
-		if j := jobOf(o.Cluster, shards[c.position%len(shards)]); j.possible(o.Cluster) && !differing[j.shard] && !s.transferred(j.shard) {
+		j := jobOf(o.Cluster, shards[c.position%len(shards)])
+		_, suspected := s.suspect(j.shard)
+		inAnotherLane := suspected || differing[j.shard] || s.transferred(j.shard)
+		if j.possible(o.Cluster) && !inAnotherLane {
 			return j, true
 		}
 	}
@@ -255,7 +275,7 @@ func (c *Comparer) report(ctx context.Context, r *run) {
 		log, result, level = log.With("points", r.points), "different", slog.LevelWarn
 		c.notBefore[r.key()] = r.ended.Add(recheckAfter)
 	}
-	if r.to == 0 {
+	if r.to == 0 && r.since.IsZero() {
 		level = slog.LevelDebug // these are repeated without end
 	}
 	c.compared.WithLabelValues(result).Inc()

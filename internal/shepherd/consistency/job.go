@@ -15,7 +15,7 @@ import (
 // job is one comparison.
 type job struct {
 	shard plan.ShardName
-	// to and since identify the transfer that it checks; to is 0 if there is none.
+	// to and since identify the transfer that it checks; to is 0 if there is none, and since is then that of a Suspect.
 	to    clusterapi.PeerID
 	since time.Time
 	// peers are the source and the receiver, in this order, or else all peers of the shard.
@@ -67,7 +67,7 @@ func (s State) obsolete(p topology.ClusterState, j job) bool {
 		quorum, _ := p.Quorum()
 		return quorum
 	}
-	now := jobOf(p, j.shard)
+	now := s.wholeJob(p, j.shard)
 	if i := s.index(j.shard, j.to); i >= 0 {
 		now = s.Transfers[i].job(p)
 	}
@@ -98,10 +98,7 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	s = s.clone()
 	i := s.index(j.shard, j.to)
 	if i < 0 {
-		if r.err != nil {
-			return s
-		}
-		return s.withDifference(p, j, r.points, false)
+		return s.concludeWhole(p, j, r)
 	}
 	t := &s.Transfers[i]
 	repairs := s.mayRepair(*t, repair) && t.repairable()
@@ -124,13 +121,34 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 		*t = failed
 		return s
 	}
-	s = s.withDifference(p, j, r.points, t.Method != "")
-	if r.points == 0 && t.Why != "" {
+	return s.endTransfer(p, j, i, r.points)
+}
+
+// endTransfer records the last comparison of the transfer at an index. It changes the lists of s in place.
+func (s State) endTransfer(p topology.ClusterState, j job, i, points int) State {
+	t := &s.Transfers[i]
+	s = s.withDifference(p, j, points, t.Method != "")
+	if points == 0 {
+		s = s.suspectingSource(p, j, *t)
+	}
+	if points == 0 && t.Why != "" {
 		t.Stage, t.Error = plan.Equal, ""
 		return s
 	}
 	s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	return s
+}
+
+// concludeWhole records the result of a job that checks no transfer.
+func (s State) concludeWhole(p topology.ClusterState, j job, r result) State {
+	switch {
+	case cannotCompare(r.err):
+		return s.withoutSuspect(j.shard)
+	case r.err != nil:
+		return s
+	}
+	_, suspected := s.suspect(j.shard)
+	return s.withoutSuspect(j.shard).withDifference(p, j, r.points, suspected)
 }
 
 // givenUp returns the failed transfer of a replica that is dropped if it differs from its source, instead of reported.
@@ -149,7 +167,7 @@ func (s State) givenUp(p topology.ClusterState, t Transfer) (Transfer, bool) {
 }
 
 // withDifference records how many points a job has found to differ. It changes the Differences of s in place. The difference of a
-// whole replica is recorded even if the list is full.
+// whole replica, or of a Suspect, is recorded even if the list is full.
 func (s State) withDifference(p topology.ClusterState, j job, points int, wholeReplica bool) State {
 	known := slices.IndexFunc(s.Differences, func(d Difference) bool { return d.Shard == j.shard })
 	switch {
