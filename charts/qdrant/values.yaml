@@ -414,7 +414,7 @@ compare:
 # -- A peer that is cut off from the others acknowledges writes that are lost later. The fence stops its server until
 # the pod reaches its peers again (docs/operations/fence.md). Needs shepherd.
 fence:
-  # -- Fence a server that is cut off.
+  # -- Fence a server that is cut off, or that acknowledges writes alone.
   enabled: true
   # -- Seconds without a majority before the server is fenced. Keep it below the time after which an isolated server
   # acknowledges writes alone (docs/performance.md).

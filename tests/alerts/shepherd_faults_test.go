@@ -58,6 +58,7 @@ var shepherdFaults = map[string]fault{
 	"a-wrong-declaration":          {happen: wrongDeclaration},
 	"a-point-without-a-date":       {happen: undatedPoint},
 	"an-unshipped-audit-log":       {happen: unshippedAudit},
+	"lone-writes":                  {happen: loneWrites},
 	"a-fenced-peer":                {happen: fencedPeer},
 	"replicas-that-differ":         {happen: differingReplicas},
 	"a-red-collection":             {happen: redCollection},
@@ -231,7 +232,17 @@ func fencedPeer(t *testing.T, r *release) {
 	r.fires(t, func() {
 		m.run(t, m.DialFrom(1), m.podEnv(t, 1), "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+qdrantprocess.FreeAddress(t), "--fence-after=3s")
 	}, "ShepherdPeerFenced")
-	r.awaitSeries(t, `ALERTS{alertname="ShepherdPeerFenced", pod="q-1"}`)
+	r.awaitSeries(t, `ALERTS{alertname="ShepherdPeerFenced", pod="q-1", reason="isolated"}`)
+}
+
+// loneWrites has a pod that starts on a volume with a record. tests/faults causes one.
+func loneWrites(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{})
+	r.fires(t, func() {
+		env := m.podEnv(t, 1)
+		require.NoError(t, os.CopyFS(env["SHEPHERD_STORAGE"], os.DirFS("../compatibility/testdata/formats/lone-writes")))
+		m.run(t, m.DialFrom(1), env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+qdrantprocess.FreeAddress(t))
+	}, "ShepherdLoneWrites")
 }
 
 // differingReplicas has a replica that is put back to the time before a write.

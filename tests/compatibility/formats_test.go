@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	snapshotfake "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/fake"
@@ -20,6 +21,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
@@ -41,6 +43,17 @@ func TestAStoredClaimAndItsVolume(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, claim.Starts, volume.Starts)
 	assert.Equal(t, claim.Peer, volume.State.Peer)
+}
+
+func TestAStoredRecordOfLoneWrites(t *testing.T) {
+	t.Parallel()
+	text := string(read(t, start.NotePath(formats+"/lone-writes", lone.File)))
+	record, err := protocol.ParseLoneWrites(text)
+	require.NoError(t, err)
+	require.Len(t, record, 2)
+	assert.Equal(t, []string{"docs", "words"}, record[0].Collections)
+	assert.Equal(t, 38*time.Second, record[1].Until.Sub(record[1].From))
+	assert.JSONEq(t, text, record.String())
 }
 
 func TestAStoredSetOfVolumeSnapshots(t *testing.T) {

@@ -272,7 +272,7 @@ groups:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDrainBlocked.md
 
       - alert: ShepherdNeedsAttention
-        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
         labels:
           severity: warning
@@ -367,17 +367,31 @@ groups:
 
       - alert: ShepherdPeerFenced
         expr: |-
-          time() - max by (namespace, job, pod) (shepherd_last_fenced_timestamp_seconds{job="shepherd"}) < 900
+          time() - max by (namespace, job, pod, reason) (shepherd_last_fenced_timestamp_seconds{job="shepherd"}) < 900
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.pod }} was cut off from its peers'
+          summary: '{{ $labels.pod }} was cut off from its peers ({{ $labels.reason }})'
           description: >-
             Its server is fenced, or was within the last 15 minutes. It starts again when the pod reaches its peers.
           runbook: >-
             /shepherd status shows whether the fence lasts. Check the network between the nodes, and the network policies.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPeerFenced.md
+
+      - alert: ShepherdLoneWrites
+        expr: max by (namespace, job, pod) (shepherd_lone_write_spans{job="shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.pod }} may have lost acknowledged writes'
+          description: >-
+            Its server was cut off from its peers, and could acknowledge writes that only one replica took.
+          runbook: >-
+            /shepherd status names the collections and the time. Make the points of that time equal to their source, and
+            replay nothing.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdLoneWrites.md
 
       - alert: ShepherdPeersWithoutPod
         expr: max by (namespace, job) (shepherd_peers_without_pod{job="shepherd"}) > 0

@@ -170,6 +170,8 @@ StatefulSet is refused.
     {{- end }}
     {{- if include "qdrant.fences" . }}
     - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
+    {{- /* The pod must have left the Services before its server runs again. */}}
+    - {name: SHEPHERD_FENCE_ALONE_FOR, value: {{ mul (int .Values.probes.readiness.periodSeconds) (int .Values.probes.readiness.failureThreshold) | add 5 }}s}
     {{- end }}
     {{- if eq .Values.tls.mode "strict" }}
     - {name: SHEPHERD_CERT_FILE, value: /qdrant/tls/{{ .Values.tls.certKey }}}

@@ -96,6 +96,12 @@ choose. What only they had remains in the saved file alone. Run compare first.`,
 without their points, which only a restore brings back. It asks before it begins.`,
 		`  kubectl shepherd accept-loss docs/2`,
 	},
+	"clear-lone-writes": {
+		`Ends the alert ShepherdLoneWrites, after you have made the points of those times equal to their source. It
+changes no data, and a span that has ended after --until stays.`,
+		`  kubectl shepherd clear-lone-writes
+  kubectl shepherd clear-lone-writes --until 2027-01-04T12:00:35Z`,
+	},
 	"recover-majority": {
 		`Makes one surviving peer the only voter, so that the cluster can be rebuilt around it. Use it only if the
 volumes of most peers are lost for good. It asks before it begins.`,

@@ -3,6 +3,8 @@ package decide
 import (
 	"fmt"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
 // liftedFor is how long a fence is reported after its end. A pod that was cut off from the API server too reports it only then.
@@ -22,11 +24,19 @@ func fenceNotes(f Snapshot, now time.Time) (notes []Note) {
 		case !found:
 		case f.Fenced(claim.Ordinal, now):
 			notes = append(notes, Note{Reason: PeerFenced, Warning: true, Text: fmt.Sprintf(
-				"the server of pod %s is fenced since %s: %s; it starts again when the pod reaches its peers", pod.Name, report.Fenced.Format(time.RFC3339), report.Why)})
+				"the server of pod %s is fenced since %s: %s; %s", pod.Name, report.Fenced.Format(time.RFC3339), report.Why, endOf(report))})
 		case now.Sub(report.Lifted) < liftedFor:
 			notes = append(notes, Note{Reason: FenceLifted, Text: fmt.Sprintf(
-				"the server of pod %s was fenced for %s, until %s", pod.Name, report.Lifted.Sub(report.Fenced).Round(time.Second), report.Lifted.Format(time.RFC3339))})
+				"the server of pod %s was fenced for %s, until %s: %s",
+				pod.Name, report.Lifted.Sub(report.Fenced).Round(time.Second), report.Lifted.Format(time.RFC3339), report.Why)})
 		}
 	}
 	return notes
+}
+
+func endOf(fence protocol.Isolation) string {
+	if fence.Alone {
+		return "it starts again when the pod has left the Services, and is ready once it knows a leader"
+	}
+	return "it starts again when the pod reaches its peers"
 }

@@ -45,6 +45,7 @@ const (
 	ComparisonFails = "ComparisonFails"
 	PeerFenced      = "PeerFenced"
 	FenceLifted     = "FenceLifted"
+	LoneWrites      = "LoneWrites"
 	GrowthBlocked   = "GrowthBlocked"
 	Omitted         = "Omitted"
 

@@ -6,18 +6,18 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"net"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
 
 // File is in the shared directory while the server is fenced. Process 1 of the server kills it then, and starts it again
@@ -36,8 +36,10 @@ type Dialer = func(ctx context.Context, network, address string) (net.Conn, erro
 
 // Options configure a Fence.
 type Options struct {
-	// After is how long the verdict must hold until the server is fenced; 0 turns the fence off.
+	// After is how long the verdict must hold until the server is fenced.
 	After time.Duration
+	// AloneFor is how long a fence lasts at least that FenceAlone has begun.
+	AloneFor time.Duration
 	// Ordinal is that of the sidecar's own pod. POD.Domain is the host name of a pod.
 	Names      kube.Names
 	Ordinal    int
@@ -53,15 +55,21 @@ type Options struct {
 type Fence struct {
 	options Options
 	probers map[int]*prober
-	// against counts the last rounds whose verdicts were against the present state.
-	against int
 	// reported is what the claim has; only exchange uses it.
 	reported protocol.Isolation
+	// inquiring makes the next exchange begin at once.
+	inquiring chan struct{}
 
-	mu        sync.Mutex
-	state     state
+	mu    sync.Mutex
+	state state
+	// against counts the last rounds whose verdicts were against the present state.
+	against   int
 	unreached []int
 	evidence  map[int]evidence
+	// inquired has until when Examine needs the evidence on an ordinal.
+	inquired map[int]time.Time
+	// ips are the last known addresses of the pods.
+	ips map[int]string
 }
 
 // state is the content of File.
@@ -69,11 +77,16 @@ type state struct {
 	protocol.Isolation
 	// Members are the ordinals of the peers that the server has last listed; none before it has answered.
 	Members []int `json:"members"`
+	// Until is the earliest end of the fence, unless an operator lifts it.
+	Until time.Time `json:"until,omitzero"`
 }
 
 // New returns a Fence that continues the one of an earlier sidecar.
 func New(options Options) *Fence {
-	f := &Fence{options: options, probers: map[int]*prober{}, evidence: map[int]evidence{}}
+	f := &Fence{
+		options: options, probers: map[int]*prober{}, inquiring: make(chan struct{}, 1),
+		evidence: map[int]evidence{}, inquired: map[int]time.Time{}, ips: map[int]string{},
+	}
 	if text, err := os.ReadFile(f.path()); err == nil && json.Unmarshal(text, &f.state) != nil {
 		f.state = state{Isolation: protocol.Isolation{Fenced: time.Now(), Why: "an earlier sidecar has fenced it"}}
 	}
@@ -87,11 +100,7 @@ func (f *Fence) path() string { return filepath.Join(f.options.Shared, File) }
 func (f *Fence) SetPeers(peers []clusterapi.Peer) {
 	members := []int{f.options.Ordinal}
 	for _, peer := range peers {
-		pod := ""
-		if uri, err := url.Parse(peer.URI); err == nil {
-			pod, _, _ = strings.Cut(uri.Hostname(), ".")
-		}
-		members = append(members, f.options.Names.Ordinal(pod))
+		members = append(members, f.options.Names.OrdinalAt(peer.URI))
 	}
 	if slices.Sort(members); members[0] < 0 {
 		members = nil
@@ -110,23 +119,14 @@ func (f *Fence) Fenced() (fenced bool, why string) {
 
 // Run probes until the context ends.
 func (f *Fence) Run(ctx context.Context) {
-	if f.options.After == 0 {
-		return
-	}
 	var running sync.WaitGroup
-	for _, do := range []func(context.Context){f.probe, f.exchange} {
-		running.Go(func() {
-			for ctx.Err() == nil {
-				next := time.After(round)
-				do(ctx)
-				select {
-				case <-ctx.Done():
-				case <-next:
-				}
-			}
-		})
-	}
+	running.Go(func() { rounds.Repeat(ctx, round, nil, f.probe) })
+	running.Go(func() { rounds.Repeat(ctx, round, f.inquiring, f.exchange) })
 	running.Wait()
+}
+
+func (f *Fence) host(ordinal int) string {
+	return f.options.Names.Pod(ordinal) + "." + f.options.Domain
 }
 
 // probe makes one round.
@@ -142,7 +142,7 @@ func (f *Fence) probe(ctx context.Context) {
 		if f.probers[ordinal] == nil {
 			f.probers[ordinal] = &prober{}
 		}
-		p, host, ip := f.probers[ordinal], f.options.Names.Pod(ordinal)+"."+f.options.Domain, f.evidence[ordinal].ip
+		p, host, ip := f.probers[ordinal], f.host(ordinal), f.evidence[ordinal].ip
 		probing.Go(func() { reached[i] = ordinal == f.options.Ordinal || p.reach(bounded, f.options.Dial, host, ip) })
 	}
 	f.mu.Unlock()
@@ -160,6 +160,7 @@ func (f *Fence) judge(members []int, reached []bool) {
 	c := Case{HasFenced: f.state.HasFenced(), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
 	f.unreached = nil
 	for i, ordinal := range members {
+		f.ips[ordinal] = f.probers[ordinal].ip
 		standing := Reached
 		if !reached[i] {
 			standing, f.unreached = f.evidence[ordinal].standing(now), append(f.unreached, ordinal)
@@ -169,36 +170,49 @@ func (f *Fence) judge(members []int, reached []bool) {
 	if f.state.Renewed = now; f.state.Since.IsZero() {
 		f.state.Since = now
 	}
-	f.enforce(Decide(c), now)
-	if !c.isolated() && !f.state.IsFenced() {
-		f.state.Since, f.state.Renewed = time.Time{}, time.Time{}
+	held := now.Before(f.state.Until) && !c.Exempt
+	f.enforce(Decide(c), held, now)
+	maps.DeleteFunc(f.inquired, func(_ int, until time.Time) bool { return now.After(until) })
+	if c.isolated() || f.state.IsFenced() {
+		return
+	}
+	f.state.Since, f.state.Renewed = time.Time{}, time.Time{}
+	if len(f.inquired) == 0 {
 		clear(f.evidence)
 	}
 }
 
-// enforce carries out a verdict that has held for enough rounds.
-func (f *Fence) enforce(v Verdict, now time.Time) {
+// enforce carries out a verdict that has held for enough rounds. A fence that is held does not end yet.
+func (f *Fence) enforce(v Verdict, held bool, now time.Time) {
 	f.against++
-	next := f.state
 	switch {
 	case v.Fence == f.state.IsFenced():
+		f.against = 0
 	case v.Fence && time.Duration(f.against)*round >= f.options.After:
-		next.Fenced, next.Lifted, next.Why = now, time.Time{}, v.Why
-		text, _ := json.Marshal(next) // it has only texts, numbers and times
-		// On a full disk the file may be empty, and still fences the server.
-		if err := os.WriteFile(f.path(), text, 0o644); err != nil {
-			f.options.Log.Error("fencing the server: " + err.Error())
-		}
-		f.options.Log.Warn("fencing the server: " + v.Why)
-	case !v.Fence && f.against >= liftAfter:
-		if err := os.Remove(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			f.options.Log.Error("lifting the fence: " + err.Error())
-			return
-		}
-		next.Lifted = now
-		f.options.Log.Info("lifting the fence: "+v.Why, "after", now.Sub(next.Fenced).Round(time.Second).String())
-	default:
+		f.state.Alone = false
+		f.begin(v.Why, now)
+	case !v.Fence && !held && f.against >= liftAfter:
+		f.lift(v.Why, now)
+	}
+}
+
+func (f *Fence) begin(why string, now time.Time) {
+	f.state.Fenced, f.state.Lifted, f.state.Why = now, time.Time{}, why
+	f.against = 0
+	text, _ := json.Marshal(f.state) // it has only texts, numbers and times
+	// On a full disk the file may be empty, and still fences the server.
+	if err := os.WriteFile(f.path(), text, 0o644); err != nil {
+		f.options.Log.Error("fencing the server: "+err.Error(), "error", err.Error())
+	}
+	f.options.Log.Warn("fencing the server: "+why, "reason", f.state.Reason())
+}
+
+func (f *Fence) lift(why string, now time.Time) {
+	if err := os.Remove(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		f.options.Log.Error("lifting the fence: "+err.Error(), "error", err.Error())
 		return
 	}
-	f.state, f.against = next, 0
+	f.state.Lifted, f.state.Until = now, time.Time{}
+	f.against = 0
+	f.options.Log.Info("lifting the fence: "+why, "after", now.Sub(f.state.Fenced).Round(time.Second).String())
 }

@@ -133,6 +133,33 @@ func (r *release) after(d time.Duration, f faults) (fenced []int) {
 	return fenced
 }
 
+const aloneFor = 19 * time.Second
+
+func (r *release) newFence(t *testing.T, ordinal int) *Fence {
+	f := New(Options{
+		After: 5 * time.Second, AloneFor: aloneFor, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
+		Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+	})
+	f.SetPeers([]clusterapi.Peer{{URI: "http://q-0.headless:6335/"}, {URI: "http://q-1.headless:6335/"}, {URI: "http://q-2.headless:6335/"}})
+	return f
+}
+
+// withRelease runs a scene after the first round.
+func withRelease(t *testing.T, scene func(*release)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &release{}
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		for ordinal := range r.fences {
+			f := r.newFence(t, ordinal)
+			r.fences[ordinal] = f
+			running.Go(func() { f.Run(t.Context()) })
+		}
+		assert.Empty(t, r.after(round/2, faults{}))
+		scene(r)
+	})
+}
+
 func TestRun(t *testing.T) {
 	t.Parallel()
 	cut := [3]int{0, 1, 0}
@@ -150,20 +177,7 @@ func TestRun(t *testing.T) {
 		"no CPU time":                     {faults: faults{starved: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := &release{}
-				var running sync.WaitGroup
-				t.Cleanup(running.Wait)
-				for ordinal := range r.fences {
-					f := New(Options{
-						After: 5 * time.Second, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
-						Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
-					})
-					f.SetPeers([]clusterapi.Peer{{URI: "http://q-0.headless:6335/"}, {URI: "http://q-1.headless:6335/"}, {URI: "http://q-2.headless:6335/"}})
-					r.fences[ordinal] = f
-					running.Go(func() { f.Run(t.Context()) })
-				}
-				assert.Empty(t, r.after(round/2, faults{}))
+			withRelease(t, func(r *release) {
 				assert.Empty(t, r.after(4*time.Second, c.faults))
 				assert.Equal(t, c.soon, r.after(2*time.Second, c.faults))
 				assert.Equal(t, c.later, r.after(2*time.Minute, c.faults))

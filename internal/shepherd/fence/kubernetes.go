@@ -2,6 +2,8 @@ package fence
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -47,19 +49,17 @@ func (e evidence) exempt(now time.Time) bool {
 	return now.Before(e.claim.UnfencedUntil) || e.claim.Survivor.Peer != 0 && e.claim.Survivor.Peer == e.claim.Peer
 }
 
-// exchange reports the pod's isolation, and reads the evidence on the peers that it does not reach. It runs beside the
-// probes, so that a silent API server delays no fence. While the pod reaches a majority, it makes no request.
+// exchange reports the pod's isolation, and reads the evidence that a verdict needs. It runs beside the probes, so that a
+// silent API server delays no fence. In a healthy cluster, it makes no request.
 func (f *Fence) exchange(ctx context.Context) {
 	f.mu.Lock()
-	report, unreached := f.state.Isolation, f.unreached
+	report, needed := f.state.Isolation, f.needsEvidenceOn()
 	f.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, protocol.IsolationLife/2)
 	defer cancel()
 	var asking errgroup.Group
-	if !report.Since.IsZero() {
-		for _, ordinal := range append([]int{f.options.Ordinal}, unreached...) {
-			asking.Go(func() error { return f.read(ctx, ordinal) })
-		}
+	for _, ordinal := range needed {
+		asking.Go(func() error { return f.read(ctx, ordinal) })
 	}
 	// A single round without an answer is not worth a write.
 	if report.Renewed.Equal(report.Since) {
@@ -77,6 +77,15 @@ func (f *Fence) exchange(ctx context.Context) {
 	if err := asking.Wait(); err != nil {
 		f.options.Log.Debug("the fence has no answer of the API server", "error", err.Error())
 	}
+}
+
+func (f *Fence) needsEvidenceOn() []int {
+	ordinals := slices.Collect(maps.Keys(f.inquired))
+	if !f.state.Since.IsZero() {
+		ordinals = slices.Concat(ordinals, f.unreached, []int{f.options.Ordinal})
+	}
+	slices.Sort(ordinals)
+	return slices.Compact(ordinals)
 }
 
 func (f *Fence) read(ctx context.Context, ordinal int) error {

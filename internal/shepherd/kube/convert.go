@@ -177,6 +177,9 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 	}
 	claim.Survived = claim.Survivor.Asked != 0 && object.Annotations[protocol.AnnotationSurvived] == strconv.FormatInt(claim.Survivor.Asked, 10)
 	claim.UnfencedUntil, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationUnfencedUntil]) // any other text lifts nothing
+	// The sidecar replaces any other text by the record on its volume, and any other time clears nothing.
+	claim.LoneWrites, _ = protocol.ParseLoneWrites(object.Annotations[protocol.AnnotationLoneWrites])
+	claim.LoneWritesCleared, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationLoneWritesCleared])
 	claim.Free, claim.Size = parseSpace(object.Annotations[protocol.AnnotationSpace])
 	var err error
 	if claim.Peer, err = peerAnnotation(object, protocol.AnnotationPeer); err != nil {

@@ -4,6 +4,7 @@ package kube
 
 import (
 	"fmt"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -42,6 +43,16 @@ func (n Names) Ordinal(name string) int {
 		return -1
 	}
 	return ordinal
+}
+
+// OrdinalAt returns the ordinal of the pod that the URI of a peer names, or -1.
+func (n Names) OrdinalAt(uri string) int {
+	parsed, err := url.Parse(uri)
+	if err != nil {
+		return -1
+	}
+	pod, _, _ := strings.Cut(parsed.Hostname(), ".")
+	return n.Ordinal(pod)
 }
 
 // StatefulSet has the properties of a StatefulSet that shepherd uses.
@@ -139,7 +150,16 @@ type Claim struct {
 	Isolation     protocol.Isolation
 	UnfencedUntil time.Time
 	CopiedFor     string
+	// LoneWrites is what the pod has reported. An operator has cleared the spans that had ended by LoneWritesCleared.
+	LoneWrites        protocol.LoneWrites
+	LoneWritesCleared time.Time
 }
+
+// OpenLoneWrites returns the spans that no operator has cleared.
+func (c Claim) OpenLoneWrites() protocol.LoneWrites { return c.LoneWrites.After(c.LoneWritesCleared) }
+
+// Pod returns the name of the pod that the claim is for.
+func (c Claim) Pod() string { return strings.TrimPrefix(c.Name, DataTemplate+"-") }
 
 // Marked reports whether a cluster was formed on the claim's volume.
 func (c Claim) Marked() bool { return c.Peer != 0 }

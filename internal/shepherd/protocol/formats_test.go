@@ -43,6 +43,8 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		Replacement{"q-1", 1, 12, []string{"a"}, true}.String():                                  `{"pod":"q-1","ordinal":1,"peer":12,"claims":["a"],"unattended":true}`,
 		Restored{ID: "a", Set: "s", Term: 2, Commit: 3, Peers: []clusterapi.PeerID{12}}.String(): `{"id":"a","set":"s","term":2,"commit":3,"peers":[12]}`,
 		AnnotationPaused:            "qdrant-shepherd.io/paused",
+		AnnotationLoneWrites:        "qdrant-shepherd.io/lone-writes-v1",
+		AnnotationLoneWritesCleared: "qdrant-shepherd.io/lone-writes-cleared",
 		PeerText(4404843217):        "4404843217",
 		PeerText(Founding):          "founding",
 		KeyMinReplicas:              "minReplicas",

@@ -25,6 +25,17 @@ type Isolation struct {
 	Fenced time.Time `json:"fenced,omitzero"`
 	Lifted time.Time `json:"lifted,omitzero"`
 	Why    string    `json:"why,omitempty"`
+	// Alone is true if that fence began because the server acknowledged writes alone. Such a fence counts as an isolation
+	// while it lasts.
+	Alone bool `json:"alone,omitempty"`
+}
+
+// Reason returns the reason of the last fence as a value of a label.
+func (i Isolation) Reason() string {
+	if i.Alone {
+		return "lone_writes"
+	}
+	return "isolated"
 }
 
 // Current reports whether the pod runs and reaches no majority.

@@ -81,7 +81,7 @@ func restore(storage string, r protocol.Restored, uri func(ordinal int) string) 
 	if err != nil {
 		return fmt.Errorf("adapting the restored volume: %w", err)
 	}
-	return writeNote(storage, restoredFile, r.ID+"\n")
+	return WriteNote(storage, restoredFile, r.ID+"\n")
 }
 
 // rewriteConsensus gives all peers their new addresses, and deletes the log of the consensus. The log has the old

@@ -172,22 +172,26 @@ func Count(storage string, claim int) (int, error) {
 
 // writeStarts and writeFounding write notes to the volume that survive a crash of the node.
 func writeStarts(storage string, starts int) error {
-	return writeNote(storage, startsFile, strconv.Itoa(starts)+"\n")
+	return WriteNote(storage, startsFile, strconv.Itoa(starts)+"\n")
 }
 
 // writeSurvived notes that a decision is carried out. It is written before the server runs: a decision must not be
 // carried out twice, because others may have joined in between.
 func writeSurvived(storage string, asked int64) error {
-	return writeNote(storage, survivedFile, strconv.FormatInt(asked, 10)+"\n")
+	return WriteNote(storage, survivedFile, strconv.FormatInt(asked, 10)+"\n")
 }
 
-func writeFounding(storage string) error { return writeNote(storage, foundingFile, "") }
+func writeFounding(storage string) error { return WriteNote(storage, foundingFile, "") }
 
-func writeNote(storage, name, text string) error {
+// NotePath returns where a volume has one of shepherd's own files.
+func NotePath(storage, name string) string { return filepath.Join(storage, directory, name) }
+
+// WriteNote replaces such a file, and returns when it is on the disk.
+func WriteNote(storage, name, text string) error {
 	if err := os.MkdirAll(filepath.Join(storage, directory), 0o755); err != nil {
 		return fmt.Errorf("writing %s to the volume: %w", name, err)
 	}
-	if err := writeFile(filepath.Join(storage, directory, name), text); err != nil {
+	if err := writeFile(NotePath(storage, name), text); err != nil {
 		return fmt.Errorf("writing %s to the volume: %w", name, err)
 	}
 	return nil

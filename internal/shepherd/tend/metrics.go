@@ -3,7 +3,6 @@ package tend
 import (
 	"cmp"
 	"strconv"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -17,7 +16,7 @@ import (
 // metrics has facts that Qdrant does not export, and the work of tend.
 type metrics struct {
 	peers, replicas, missing, transferAge, blocked, silent, forced *prometheus.GaugeVec
-	fenced, unavailable                                            *prometheus.GaugeVec
+	fenced, lone, unavailable                                      *prometheus.GaugeVec
 	withoutPod, transfers, observed, paused, unsupported, minimum  prometheus.Gauge
 	moves, drains, rebalances, failures                            *prometheus.CounterVec
 	points, bytes, eventsLost                                      prometheus.Counter
@@ -53,7 +52,8 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		silent:      gauges("servers_without_answer", "Servers that gave no usable answer at the last observation, by reason.", "reason"),
 		blocked:     gauges("blocked", "Problems that wait for something or somebody, by reason.", "reason"),
 		forced:      gauges("last_forced_stop_timestamp_seconds", "Time of the last stop of a pod that did not wait until it was safe, by reason.", "pod", "reason"),
-		fenced:      gauges("last_fenced_timestamp_seconds", "Last time at which the server of a pod is known to have been fenced.", "pod"),
+		fenced:      gauges("last_fenced_timestamp_seconds", "Last time at which the server of a pod is known to have been fenced.", "pod", "reason"),
+		lone:        gauges("lone_write_spans", "Spans of time in which a pod may have lost acknowledged writes, and that nobody has cleared.", "pod"),
 		paused:      gauge("paused", "1 while the StatefulSet is annotated as paused."),
 		unsupported: gauge("unsupported_server", "1 while a peer runs a server that is too old; shepherd changes nothing then."),
 		failures:    counters("observation_errors_total", "Observations in which a pod's server, or Kubernetes, did not answer.", "target"),
@@ -62,7 +62,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	}
 	for _, c := range []prometheus.Collector{
 		m.peers, m.replicas, m.missing, m.unavailable, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
-		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
+		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.lone, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
 	} {
 		if err := r.Register(c); err != nil {
 			return nil, err
@@ -106,16 +106,7 @@ func (m *metrics) show(f decide.Snapshot, p topology.ClusterState, d decide.Deci
 	m.unsupported.Set(number(p.Unsupported() != ""))
 	least, _ := decide.MinReplicas(p)
 	m.minimum.Set(float64(least))
-	m.forced.Reset()
-	m.fenced.Reset()
-	for _, claim := range f.Claims {
-		if report := claim.Isolation; !report.Fenced.IsZero() {
-			m.fenced.WithLabelValues(strings.TrimPrefix(claim.Name, kube.DataTemplate+"-")).Set(float64(cmp.Or(report.Lifted, report.Renewed, report.Fenced).Unix()))
-		}
-		if stop := claim.Forced; !stop.At.IsZero() {
-			m.forced.WithLabelValues(strings.TrimPrefix(claim.Name, kube.DataTemplate+"-"), stop.Reason).Set(float64(stop.At.Unix()))
-		}
-	}
+	m.showClaims(f.Claims)
 	m.peers.Reset()
 	gone, joined := 0, 0
 	answering := false
@@ -149,6 +140,22 @@ func (m *metrics) show(f decide.Snapshot, p topology.ClusterState, d decide.Deci
 	}
 	m.observed.Set(float64(p.At.UnixMilli()) / 1000)
 	m.showShards(p, joined, seen)
+}
+
+func (m *metrics) showClaims(claims []kube.Claim) {
+	m.forced.Reset()
+	m.fenced.Reset()
+	m.lone.Reset()
+	for _, claim := range claims {
+		if report := claim.Isolation; !report.Fenced.IsZero() {
+			last := cmp.Or(report.Lifted, report.Renewed, report.Fenced)
+			m.fenced.WithLabelValues(claim.Pod(), report.Reason()).Set(float64(last.Unix()))
+		}
+		if stop := claim.Forced; !stop.At.IsZero() {
+			m.forced.WithLabelValues(claim.Pod(), stop.Reason).Set(float64(stop.At.Unix()))
+		}
+		m.lone.WithLabelValues(claim.Pod()).Set(float64(len(claim.OpenLoneWrites())))
+	}
 }
 
 func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[transferKey]watched) {

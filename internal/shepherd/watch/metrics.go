@@ -28,7 +28,7 @@ func newMetrics() *metrics {
 			Name: "shepherd_pod_ready", Help: "1 if the pod is ready.",
 		}),
 		fenced: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "shepherd_pod_fenced", Help: "1 while the server is fenced, because its pod is cut off from its peers.",
+			Name: "shepherd_pod_fenced", Help: "1 while the server is fenced, because it is cut off from its peers or acknowledges writes alone.",
 		}),
 		readyWait: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "shepherd_ready_wait_seconds", Help: "How long the pod has not been ready; 0 if it is ready.",

@@ -59,10 +59,11 @@ type Options struct {
 	// Space returns how many bytes are free on a volume, and how many it has. nil means start.Space.
 	Space        func(directory string) (free, size uint64, err error)
 	Certificates Certificates
-	// FenceAfter, Domain and Dial are those of fence.Options.
-	FenceAfter time.Duration
-	Domain     string
-	Dial       fence.Dialer
+	// FenceAfter, FenceAloneFor, Domain and Dial are those of fence.Options. A FenceAfter of 0 turns both fences off.
+	FenceAfter    time.Duration
+	FenceAloneFor time.Duration
+	Domain        string
+	Dial          fence.Dialer
 	// Listen is the address for probes and hooks, MetricsListen the address for metrics.
 	Listen        string
 	MetricsListen string

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -22,6 +23,8 @@ type watcher struct {
 	metrics  *metrics
 	observer *topology.Observer
 	fence    *fence.Fence
+	lone     *lone.Watch
+	record   *lone.Record
 
 	// holding is a lock for the next field: the stop of the server, or nil.
 	holding chan struct{}
@@ -69,7 +72,11 @@ func Run(ctx context.Context, options Options) error {
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	background.Go(func() { w.fence.Run(ctx) })
+	background.Go(func() { w.record.Run(ctx) })
+	if w.options.FenceAfter > 0 {
+		background.Go(func() { w.fence.Run(ctx) })
+		background.Go(func() { w.lone.Run(ctx) })
+	}
 	background.Go(func() { w.followPreserved(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
 	defer ticker.Stop()
@@ -135,8 +142,12 @@ func newWatcher(options Options) (*watcher, error) {
 		return nil, fmt.Errorf("reading the ordinal of pod %s: the pod does not belong to StatefulSet %s", o.Pod, o.Names.StatefulSet)
 	}
 	w.fence = fence.New(fence.Options{
-		After: o.FenceAfter, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial, Kubernetes: o.Kubernetes, Shared: o.Shared, Log: o.Log,
+		After: o.FenceAfter, AloneFor: o.FenceAloneFor, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial,
+		Kubernetes: o.Kubernetes, Shared: o.Shared, Log: o.Log,
 	})
+	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
+	server := func() lone.Server { return o.Client(o.Pod) }
+	w.lone = lone.New(lone.Options{Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Shared: o.Shared, Log: o.Log})
 	if o.Certificates.Chain != "" {
 		if _, err := o.Certificates.trusted(o.Shared); err != nil {
 			return nil, err

@@ -475,6 +475,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "_x20 1200+60x69")},
 		silent: []string{tend("shepherd_last_fenced_timestamp_seconds", `, pod="q-qdrant-1"`, "-4000x90")},
 	},
+	"ShepherdLoneWrites": {
+		fires:  []string{tend("shepherd_lone_write_spans", `, pod="q-qdrant-1"`, "0x20 1x69")},
+		silent: []string{tend("shepherd_lone_write_spans", `, pod="q-qdrant-1"`, "0x90")},
+	},
 	"ShepherdStopForced": {
 		fires: []string{tend("shepherd_last_forced_stop_timestamp_seconds", `, pod="q-qdrant-1", reason="max_wait"`, "_x20 1200x69")},
 		silent: []string{

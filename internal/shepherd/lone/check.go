@@ -1,0 +1,101 @@
+package lone
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// refusal is a shard for which the server has given up all Active replicas but one.
+type refusal struct {
+	shard  clusterapi.ShardID
+	listed clusterapi.CollectionCluster
+}
+
+// check asks for one collection. After a refusal it asks again, so that a report on its way through the consensus fences nobody.
+func (w *Watch) check(ctx context.Context, collection string) {
+	first, refused := w.ask(ctx, collection)
+	if !refused {
+		return
+	}
+	ordinals, known := w.ordinals(otherActivePeers(first.listed, first.shard))
+	if !known {
+		return
+	}
+	began := time.Now()
+	others, exempt := w.options.Fence.Examine(ctx, ordinals, askEvery)
+	// Probes that end late had no CPU time, and say nothing about the network.
+	if time.Since(began) > 2*askEvery {
+		return
+	}
+	second, refused := w.ask(ctx, collection)
+	if !refused || second.shard != first.shard {
+		return
+	}
+	switch decide(others, exempt) {
+	case letRun:
+	case recordOnly:
+		w.recordAll()
+	case fenceAndRecord:
+		w.options.Fence.FenceAlone(fmt.Sprintf("it acknowledges writes to shard %s/%d alone, because it has given up the other replicas "+
+			"without the consensus", collection, first.shard))
+		w.recordAll()
+	}
+}
+
+// ask makes one read of a collection, unless no refusal would count.
+func (w *Watch) ask(ctx context.Context, collection string) (refusal, bool) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	sent := time.Now()
+	listed, err := w.options.Server().CollectionCluster(ctx, collection)
+	if err != nil {
+		w.failed(err)
+		return refusal{}, false
+	}
+	w.noticeOverwrite(collection, listed)
+	err = w.read(ctx, collection, listed)
+	if err == nil {
+		w.calmed(collection, sent)
+		return refusal{}, false
+	}
+	shard, refused := clusterapi.ShardWithTooFewReplicas(err)
+	if !refused || listed.ActiveReplicas()[shard] < leastActive {
+		w.failed(err)
+		return refusal{}, false
+	}
+	found := refusal{shard: shard, listed: listed}
+	w.sight(collection, found)
+	return found, true
+}
+
+func (w *Watch) read(ctx context.Context, collection string, listed clusterapi.CollectionCluster) error {
+	if !worthReading(listed) {
+		return nil
+	}
+	var selected []json.RawMessage
+	if hasShardKeys(listed) {
+		keys, err := w.options.Server().ShardKeys(ctx, collection)
+		if err != nil {
+			return err
+		}
+		selected = keysWorthReading(listed, keys)
+	}
+	return w.options.Server().ReadTwoReplicas(ctx, collection, selected)
+}
+
+// ordinals returns those of the pods of some peers. Beside a peer that is no pod of the StatefulSet, nothing is fenced.
+func (w *Watch) ordinals(peers []clusterapi.PeerID) (ordinals []int, known bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, peer := range w.view.Peers {
+		if slices.Contains(peers, peer.ID) {
+			ordinals = append(ordinals, w.options.Names.OrdinalAt(peer.URI))
+		}
+	}
+	return ordinals, len(ordinals) == len(peers) && !slices.Contains(ordinals, -1)
+}

@@ -1,0 +1,122 @@
+// Package lone finds out whether the server beside a sidecar acknowledges writes alone, has it fenced, and records when that was.
+//
+// Qdrant checks the write consistency factor only if a replica fails in that very write, and leaves out the replicas that it
+// has given up before the consensus knows (lib/collection/src/shards/replica_set/update.rs). A server that has given up all but one
+// acknowledges what only that one has, and the majority overwrites it later. It also refuses a read of two replicas at once,
+// while it still lists all as Active, and that is how this package tells.
+package lone
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
+)
+
+// leastActive is the number of Active replicas from which a refusal means that the server has given up two. With fewer, the
+// loss of one peer would explain it.
+const leastActive = 3
+
+// action is what follows from a refusal that has held twice.
+type action int
+
+const (
+	letRun action = iota
+	recordOnly
+	fenceAndRecord
+)
+
+// decide takes the standings of the other peers on which the server lists the shard as Active.
+func decide(others []fence.Standing, exempt bool) action {
+	gone, lost := 0, 0
+	for _, standing := range others {
+		if standing == fence.Gone {
+			gone++
+		}
+		if standing != fence.Reached {
+			lost++
+		}
+	}
+	switch {
+	// Nobody is left who could overwrite its writes.
+	case gone == len(others):
+		return letRun
+	// With the ordering medium, the server also gives up a healthy peer that has passed a write on to the lost one. Both reports
+	// wait for the election, and then the others recover from this server.
+	case lost == 1:
+		return letRun
+	case exempt:
+		return recordOnly
+	default:
+		return fenceAndRecord
+	}
+}
+
+// troubled reports whether a server may be cut off. An entry of its failures can outlast the peer, so only a change counts; the
+// count begins again after each message that gets through.
+func troubled(before, now clusterapi.Cluster) bool {
+	if now.Raft.Leader == 0 {
+		return true
+	}
+	if !before.Enabled {
+		return false // this is the first view
+	}
+	for uri, failure := range now.MessageSendFailures {
+		if failure.Count != before.MessageSendFailures[uri].Count {
+			return true
+		}
+	}
+	return false
+}
+
+// otherActivePeers returns the peers, besides the own one, on which the server lists a shard as Active.
+func otherActivePeers(listed clusterapi.CollectionCluster, shard clusterapi.ShardID) (peers []clusterapi.PeerID) {
+	for _, r := range listed.Replicas {
+		if r.Shard == shard && r.State == clusterapi.Active && !r.Local {
+			peers = append(peers, r.Peer)
+		}
+	}
+	return peers
+}
+
+// ownState returns that of this peer's replica of a shard, or "" if it has none.
+func ownState(listed clusterapi.CollectionCluster, shard clusterapi.ShardID) clusterapi.ReplicaState {
+	for _, r := range listed.Replicas {
+		if r.Shard == shard && r.Local {
+			return r.State
+		}
+	}
+	return ""
+}
+
+// worthReading reports whether a refusal for any shard would count.
+func worthReading(listed clusterapi.CollectionCluster) bool {
+	for _, active := range listed.ActiveReplicas() {
+		if active >= leastActive {
+			return true
+		}
+	}
+	return false
+}
+
+func hasShardKeys(listed clusterapi.CollectionCluster) bool {
+	return slices.ContainsFunc(listed.Replicas, func(r clusterapi.Replica) bool { return r.ShardKey != "" })
+}
+
+// keysWorthReading returns the shard keys of the shards whose refusal would count. The first refusal ends a read, so
+// a shard key that lacks replicas anyway would hide all others.
+func keysWorthReading(listed clusterapi.CollectionCluster, keys map[clusterapi.ShardID]json.RawMessage) []json.RawMessage {
+	worth := map[string]bool{}
+	for shard, active := range listed.ActiveReplicas() {
+		if key, has := keys[shard]; has && active >= leastActive {
+			worth[string(key)] = true
+		}
+	}
+	var selected []json.RawMessage
+	for _, key := range slices.Sorted(maps.Keys(worth)) {
+		selected = append(selected, json.RawMessage(key))
+	}
+	return selected
+}

@@ -1,0 +1,198 @@
+package lone
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
+)
+
+const (
+	// askEvery is the time between two rounds of reads, and between the two refusals that a fence needs.
+	askEvery = 500 * time.Millisecond
+	// tick is the time between two rounds from a fence until the server has ended.
+	tick = 100 * time.Millisecond
+	// askFor is how long the reads go on after the last sign of trouble, and how long a refusal is remembered.
+	askFor = 30 * time.Second
+	// timeout bounds a request. Only the bad state answers at once; otherwise a read waits for silent replicas.
+	timeout = 3 * time.Second
+	// viewLife is a little more than the interval of the sidecar's main loop, which can block while peers are silent.
+	viewLife = 1250 * time.Millisecond
+	// listEvery is the time for which the list of collections counts.
+	listEvery = 5 * time.Second
+	// mostCollections bounds a round until a refusal or a fence: the trouble can be a dead node, and last for hours.
+	mostCollections = 16
+)
+
+// Server is the sidecar's own; *clusterapi.Client implements it.
+type Server interface {
+	Cluster(ctx context.Context) (clusterapi.Cluster, error)
+	WriteConsistencyFactors(ctx context.Context) (map[string]int, error)
+	CollectionCluster(ctx context.Context, name string) (clusterapi.CollectionCluster, error)
+	ShardKeys(ctx context.Context, collection string) (map[clusterapi.ShardID]json.RawMessage, error)
+	ReadTwoReplicas(ctx context.Context, collection string, shardKeys []json.RawMessage) error
+}
+
+// Fence is that of the server; *fence.Fence implements it.
+type Fence interface {
+	Fenced() (fenced bool, why string)
+	FenceAlone(why string)
+	Examine(ctx context.Context, ordinals []int, within time.Duration) (standings []fence.Standing, exempt bool)
+}
+
+// Options configure a Watch.
+type Options struct {
+	Names  kube.Names
+	Server func() Server
+	Fence  Fence
+	Record *Record
+	// Shared is a directory that outlives a restart of the sidecar.
+	Shared string
+	Log    *slog.Logger
+}
+
+// Watch asks the server whether it acknowledges writes alone, while there is a sign of trouble.
+type Watch struct {
+	options Options
+	// requests are goroutines, so that none waits for another one.
+	requests sync.WaitGroup
+
+	mu sync.Mutex
+	// view is the server's last answer. viewed is when it came, or when the server was last asked for one here.
+	view   clusterapi.Cluster
+	viewed time.Time
+	// ended is since when the server refuses connections; zero while it runs.
+	ended time.Time
+	// askUntil ends the rounds, and asked is when the last one began.
+	askUntil, asked time.Time
+	// collections have a write consistency factor of 2 or more. The next round begins at turn.
+	collections []string
+	listed      time.Time
+	turn        int
+	calm        calm
+	sightings   map[string]sighting
+}
+
+// New returns a Watch that continues the one of an earlier sidecar.
+func New(options Options) *Watch {
+	return &Watch{options: options, viewed: time.Now(), calm: readCalm(options.Shared), sightings: map[string]sighting{}}
+}
+
+// Observe takes an answer of the server, so that a healthy one gets no further request.
+func (w *Watch) Observe(view clusterapi.Cluster) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if len(view.Peers) >= leastActive && troubled(w.view, view) {
+		w.askUntil = now.Add(askFor)
+	}
+	// A first view cannot show that failures grow.
+	if w.view.Enabled && now.After(w.askUntil) {
+		w.calm.holdsForAll(now)
+	}
+	w.view, w.viewed, w.ended = view, now, time.Time{}
+}
+
+// Run asks until the context ends.
+func (w *Watch) Run(ctx context.Context) {
+	rounds.Repeat(ctx, tick, nil, w.step)
+	w.requests.Wait()
+}
+
+// step begins what is due, and waits for nothing.
+func (w *Watch) step(ctx context.Context) {
+	fenced, _ := w.options.Fence.Fenced()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	w.settleSightings(fenced, now)
+	if now.Sub(w.viewed) >= viewLife {
+		w.viewed = now
+		w.requests.Go(func() { w.look(ctx) })
+	}
+	due := now.Before(w.askUntil) && now.Sub(w.asked) >= askEvery
+	if w.ended.IsZero() && (fenced || due) {
+		w.asked = now
+		all := fenced || len(w.sightings) > 0
+		w.requests.Go(func() { w.round(ctx, all) })
+	}
+}
+
+func (w *Watch) look(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	view, err := w.options.Server().Cluster(ctx)
+	if err != nil {
+		w.failed(err)
+		return
+	}
+	w.Observe(view)
+}
+
+// failed notices the end of the server. Any other error proves nothing.
+func (w *Watch) failed(err error) {
+	if !errors.Is(err, syscall.ECONNREFUSED) {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.calm.holdsForAll(time.Now())
+	if w.ended.IsZero() {
+		w.ended = time.Now()
+	}
+}
+
+func (w *Watch) round(ctx context.Context, all bool) {
+	w.list(ctx)
+	for _, collection := range w.nextCollections(all) {
+		w.requests.Go(func() { w.check(ctx, collection) })
+	}
+}
+
+// list reads the collections if that is due. Later rounds take the old list meanwhile.
+func (w *Watch) list(ctx context.Context) {
+	w.mu.Lock()
+	due := time.Since(w.listed) >= listEvery || w.collections == nil
+	if due {
+		w.listed = time.Now()
+	}
+	w.mu.Unlock()
+	if !due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	factors, err := w.options.Server().WriteConsistencyFactors(ctx)
+	if err != nil {
+		w.failed(err)
+		return
+	}
+	maps.DeleteFunc(factors, func(_ string, factor int) bool { return factor < 2 })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.collections = slices.AppendSeq([]string{}, maps.Keys(factors))
+	slices.Sort(w.collections)
+}
+
+func (w *Watch) nextCollections(all bool) (next []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if all || len(w.collections) <= mostCollections {
+		return w.collections
+	}
+	for range mostCollections {
+		w.turn = (w.turn + 1) % len(w.collections)
+		next = append(next, w.collections[w.turn])
+	}
+	return next
+}
