@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -51,6 +52,8 @@ type REST struct {
 	APIKey string
 	// Client is usually a Pool.
 	Client *http.Client
+	// Query replaces "wait=true" in the writes, for example to add an ordering.
+	Query string
 }
 
 // Pool returns a client that keeps its HTTP/1.1 connections open, and opens another one when all are busy. config is
@@ -92,7 +95,7 @@ func (r REST) search(ctx context.Context, turn int, collection string, vector []
 // update returns an error unless the server has promised to keep a change of points.
 func (r REST) update(ctx context.Context, turn int, method, route string, request clusterapi.Object) error {
 	var answer struct{ Result struct{ Status string } }
-	if err := r.call(ctx, turn, method, route+"?wait=true", request, &answer); err != nil {
+	if err := r.call(ctx, turn, method, route+"?"+cmp.Or(r.Query, "wait=true"), request, &answer); err != nil {
 		return err
 	}
 	if status := answer.Result.Status; status != "completed" && status != "acknowledged" {

@@ -56,6 +56,8 @@ type Verdict struct {
 	Unsettled []string
 	// Problems lists what prevented the ledger from reading everything.
 	Problems []string
+	// lostIDs are those of Lost and Returned.
+	lostIDs []uint64
 }
 
 // OK reports whether nothing was lost, invented or left different, and
@@ -186,6 +188,7 @@ func (v *Verdict) judgeID(id uint64, h *history, byShard map[uint32][]ReplicaVal
 	held := holders(id, byShard)
 	if h.deleted() && len(held) > 0 {
 		v.Returned = append(v.Returned, fmt.Sprintf("id %d: its delete was acknowledged, %s", id, describe(id, held)))
+		v.lostIDs = append(v.lostIDs, id)
 		return
 	}
 	phantom, kept := false, len(held) == 0 && h.mayLack()
@@ -203,6 +206,7 @@ func (v *Verdict) judgeID(id uint64, h *history, byShard map[uint32][]ReplicaVal
 	}
 	if h.acked > 0 && !kept {
 		v.Lost = append(v.Lost, fmt.Sprintf("id %d: %d was acknowledged, %s", id, h.acked, describe(id, held)))
+		v.lostIDs = append(v.lostIDs, id)
 		return
 	}
 	if phantom {
