@@ -64,20 +64,19 @@ func TestExamine(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		faults
-		want []Standing
+		allGone bool
 	}{
-		"a healthy cluster":               {want: []Standing{Reached, Reached}},
-		"one peer is silent":              {faults{sides: [3]int{0, 0, 1}}, []Standing{Reached, Unknown}},
-		"no DNS":                          {faults{noDNS: true}, []Standing{Reached, Reached}},
-		"no API server":                   {faults{sides: [3]int{1, 0, 0}, noAPI: true}, []Standing{Unknown, Unknown}},
-		"the sidecars outlive the others": {faults{pod: kube.Pod{Crashing: true}}, []Standing{Gone, Gone}},
+		"a healthy cluster":               {},
+		"both peers are silent":           {faults: faults{sides: [3]int{1, 0, 0}}},
+		"no API server":                   {faults: faults{sides: [3]int{1, 0, 0}, noAPI: true}},
+		"the sidecars outlive the others": {faults: faults{pod: kube.Pod{Crashing: true}}, allGone: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRelease(t, func(r *release) {
 				r.after(0, c.faults)
 				began := time.Now()
-				standings, _ := r.fences[0].Examine(context.Background(), []int{1, 2}, round/4)
-				assert.Equal(t, c.want, standings)
+				allGone, _ := r.fences[0].Examine(context.Background(), []int{1, 2}, round/4)
+				assert.Equal(t, c.allGone, allGone)
 				assert.Equal(t, round/4, time.Since(began))
 			})
 		})

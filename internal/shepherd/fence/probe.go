@@ -8,9 +8,7 @@ import (
 
 // ports are the sidecar's for metrics, and the server's for peers. The second one counts while a sidecar restarts, and where a network
 // policy does not admit the first.
-var ports = [...]string{"6338", peerPort}
-
-const peerPort = "6335"
+var ports = [...]string{"6338", "6335"}
 
 // resolveEvery bounds how long an address counts as a pod's without DNS: another pod may have got it.
 const resolveEvery = 30 * time.Second

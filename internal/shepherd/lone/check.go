@@ -26,17 +26,12 @@ func (w *Watch) check(ctx context.Context, collection string) {
 	if !known {
 		return
 	}
-	began := time.Now()
-	others, exempt := w.options.Fence.Examine(ctx, ordinals, askEvery)
-	// Probes that end late had no CPU time, and say nothing about the network.
-	if time.Since(began) > 2*askEvery {
-		return
-	}
+	allGone, exempt := w.options.Fence.Examine(ctx, ordinals, askEvery)
 	second, refused := w.ask(ctx, collection)
 	if !refused || second.shard != first.shard {
 		return
 	}
-	switch decide(others, exempt) {
+	switch decide(allGone, exempt) {
 	case letRun:
 	case recordOnly:
 		w.recordAll()

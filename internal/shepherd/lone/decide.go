@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 )
 
 // leastActive is the number of Active replicas from which a refusal means that the server has given up two. With fewer, the
@@ -28,24 +27,10 @@ const (
 	fenceAndRecord
 )
 
-// decide takes the standings of the other peers on which the server lists the shard as Active.
-func decide(others []fence.Standing, exempt bool) action {
-	gone, lost := 0, 0
-	for _, standing := range others {
-		if standing == fence.Gone {
-			gone++
-		}
-		if standing != fence.Reached {
-			lost++
-		}
-	}
+// decide takes whether all other peers are gone on which the server lists the shard as Active.
+func decide(allGone, exempt bool) action {
 	switch {
-	// Nobody is left who could overwrite its writes.
-	case gone == len(others):
-		return letRun
-	// With the ordering medium, the server also gives up a healthy peer that has passed a write on to the lost one. Both reports
-	// wait for the election, and then the others recover from this server.
-	case lost == 1:
+	case allGone: // nobody is left who could overwrite its writes
 		return letRun
 	case exempt:
 		return recordOnly

@@ -7,33 +7,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 )
 
 func TestDecide(t *testing.T) {
 	t.Parallel()
-	standings := map[rune]fence.Standing{'?': fence.Unknown, 'r': fence.Reached, 'g': fence.Gone}
-	for name, c := range map[string]struct {
-		others string
-		exempt bool
-		want   action
-	}{
-		"a cut":                          {others: "??", want: fenceAndRecord},
-		"a link that has healed":         {others: "rr", want: fenceAndRecord},
-		"one is gone, and one cut off":   {others: "g?", want: fenceAndRecord},
-		"two of four are cut off":        {others: "r??r", want: fenceAndRecord},
-		"one peer is silent":             {others: "?r", want: letRun},
-		"one peer is gone":               {others: "rg", want: letRun},
-		"all others are gone":            {others: "gg", want: letRun},
-		"an operator has lifted it":      {others: "??", exempt: true, want: recordOnly},
-		"and the others are gone anyway": {others: "gg", exempt: true, want: letRun},
-	} {
-		var others []fence.Standing
-		for _, letter := range c.others {
-			others = append(others, standings[letter])
-		}
-		assert.Equal(t, c.want, decide(others, c.exempt), name)
-	}
+	assert.Equal(t, fenceAndRecord, decide(false, false))
+	assert.Equal(t, recordOnly, decide(false, true), "an operator has lifted the fence")
+	assert.Equal(t, letRun, decide(true, false), "all others are gone")
+	assert.Equal(t, letRun, decide(true, true))
 }
 
 func TestTroubled(t *testing.T) {

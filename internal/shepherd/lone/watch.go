@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
@@ -47,7 +46,7 @@ type Server interface {
 type Fence interface {
 	Fenced() (fenced bool, why string)
 	FenceAlone(why string)
-	Examine(ctx context.Context, ordinals []int, within time.Duration) (standings []fence.Standing, exempt bool)
+	Examine(ctx context.Context, ordinals []int, within time.Duration) (allGone, exempt bool)
 }
 
 // Options configure a Watch.

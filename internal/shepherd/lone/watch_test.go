@@ -17,7 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
@@ -127,9 +126,9 @@ func (p *pod) FenceAlone(string) {
 	}
 }
 
-func (p *pod) Examine(_ context.Context, ordinals []int, within time.Duration) ([]fence.Standing, bool) {
+func (p *pod) Examine(_ context.Context, _ []int, within time.Duration) (allGone, exempt bool) {
 	<-time.After(within)
-	return make([]fence.Standing, len(ordinals)), p.now().exempt
+	return false, p.now().exempt
 }
 
 // startSidecar returns the function that ends it.
