@@ -34,6 +34,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
 
 // bubble runs a test in fake time, on a network that is closed at its end.
@@ -386,6 +387,36 @@ func TestAPeerThatIsCutOff(t *testing.T) {
 		}
 		assert.Equal(t, 1, slow, "the peer is out of the round until it answers")
 	})
+}
+
+// TestAConnectionThatHangsIsPassed: a Service offers the pod of a dead node, and chooses anew for each connection.
+func TestAConnectionThatHangsIsPassed(t *testing.T) {
+	for name, c := range map[string]struct {
+		hanging         int32
+		handshake, want time.Duration
+	}{
+		"three in a row":   {hanging: 3, want: 750 * time.Millisecond},
+		"a slow handshake": {handshake: 4 * time.Second, want: 4 * time.Second},
+		"a healthy one":    {},
+	} {
+		bubble(t, three[:1], func(t *testing.T, n *network) {
+			var dials atomic.Int32
+			dial := func(ctx context.Context, address string) (net.Conn, error) {
+				took := c.handshake
+				if dials.Add(1) <= c.hanging {
+					took = time.Hour
+				}
+				if err := wait.Sleep(ctx, took); err != nil {
+					return nil, err
+				}
+				return n.dial(ctx, address)
+			}
+			began := time.Now()
+			require.NoError(t, search(t.Context(), n.connect(t, Config{DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)}})))
+			assert.Equal(t, c.want, time.Since(began), name)
+			assert.Equal(t, c.want == 0, dials.Load() == 1, name)
+		})
+	}
 }
 
 // cable is a connection that can be cut: what goes in does not come out, and nobody is told.

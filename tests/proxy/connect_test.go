@@ -41,9 +41,12 @@ func TestTheProgramsOfThePage(t *testing.T) {
 	i := install(t, "")
 	ca := filepath.Join(i.Directory, "ca.crt")
 	ports := strings.NewReplacer("6333", strings.Split(i.REST, ":")[1], "6334", strings.Split(i.GRPC, ":")[1])
-	for _, heading := range []string{"Python", "Python over gRPC", "LangChain", "JavaScript", "Go", "curl"} {
+	for _, heading := range []string{"Python", "Python over gRPC", "LangChain", "JavaScript", "Go", "Qdrant's Go client", "curl"} {
 		t.Run(heading, func(t *testing.T) {
 			require.NoError(t, send(t.Context(), i.restClient(t), "DELETE", "https://"+i.REST+"/collections/notes", ""))
+			if heading == "Qdrant's Go client" {
+				i.writeNote(t)
+			}
 			block := manual.Under(t, connectPage, heading)
 			command := interpret(t, block.Language, ports.Replace(block.Text))
 			command.Env = append(os.Environ(), "QDRANT_HOST=localhost", "QDRANT_API_KEY="+profile.APIKey, "QDRANT_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
@@ -52,6 +55,14 @@ func TestTheProgramsOfThePage(t *testing.T) {
 			assert.Regexp(t, `^hello\n$|"text":"hello"`, string(output), "and no warning")
 		})
 	}
+}
+
+// writeNote writes what the programs of the page do.
+func (i installation) writeNote(t *testing.T) {
+	t.Helper()
+	notes := "https://" + i.REST + "/collections/notes"
+	require.NoError(t, send(t.Context(), i.restClient(t), "PUT", notes, `{"vectors": {"size": 3, "distance": "Cosine"}}`))
+	require.NoError(t, send(t.Context(), i.restClient(t), "PUT", notes+"/points?wait=true", `{"points": [{"id": 1, "vector": [1, 2, 3], "payload": {"text": "hello"}}]}`))
 }
 
 func interpret(t *testing.T, language, program string) *exec.Cmd {
