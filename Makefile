@@ -228,7 +228,8 @@ FIRST := ./internal/serverversion ./internal/clusterapi ./internal/shepherd/topo
 # Packages that test-short does not compile: their tests run go, make, a load or a sweep, or they link Helm's installer
 # or kubectl. slowtest.Skip marks single tests in the others.
 SLOW := ./tests/gate ./tests/publish ./internal/dev/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
-  ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences
+  ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences \
+  ./tests/faults
 # $(call except,PACKAGES) prints all other packages.
 except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
 # Prints those of $$packages that belong to the product, and whose code or tests start a goroutine.
@@ -292,11 +293,11 @@ test-unit: $(gotestsum) $(if $(PACKAGES),,$(helm)) ## Run the unit tests (RUN=pa
 # These have no concurrency of their own. With the race detector, Helm and Prometheus take minutes to compile, and
 # the random clusters of internal/shepherd/plan ten times as long.
 # internal/dev/local/helm and internal/dev/local/up link Helm too. Only test-controlplane runs their tests, without the race detector,
-# although internal/dev/local/up has concurrency. tests/standby and tests/sequences spend their time in real servers, and
-# the tests beside the follower run with the race detector.
+# although internal/dev/local/up has concurrency. tests/standby, tests/sequences and tests/faults spend their time in real
+# servers, and the tests beside the follower run with the race detector.
 WITHOUT_RACE := ./tests/compatibility ./tests/render/... ./tests/docs/... ./tests/project/... ./tests/internal/chart/... ./tests/internal/crds/... \
   ./tests/internal/evidence/... ./tests/internal/promcheck/... ./tests/internal/randomvalues/... ./tests/internal/release/... ./tools/up/... ./tools/kubectl/... \
-  ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/... ./tests/damage/...
+  ./internal/shepherd/plan/... ./tests/standby/... ./tests/sequences/... ./tests/damage/... ./tests/faults/...
 # The tag is for tests/internal/release.
 test-render: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run the tests that never use the race detector: of the chart, the documents and shepherd's plans (RUN=pattern).
 	@$(call gotest,render,-tags e2e -timeout 60m -run '$(RUN)' $(or $(PACKAGES),$(WITHOUT_RACE)),); \
@@ -338,7 +339,7 @@ test-e2e: $(if $(PACKAGES),$(gotestsum),e2e-images e2e-tools image) ## Run the e
 	files=; for suite in $$suites; do \
 		echo "== suite $$suite ($$(date -u +%T))"; export E2E_SUITE=$$suite; began=$$SECONDS; \
 		pattern=$(if $(named),'$(RUN)',"$$(go run ./tools/suites pattern $$suite)"); \
-		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 90m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),$(progress) "compiling and running the suite $$suite"); \
+		$(call gotest,e2e-$$suite,-tags e2e -parallel 3 -timeout 180m -run "$$pattern" $(or $(PACKAGES),./tests/e2e/...),$(progress) "compiling and running the suite $$suite"); \
 		counts=$$($(SUMMARY) $(RESULTS)/e2e-$$suite.json 2>/dev/null | tail -n 1) || true; \
 		echo "== suite $$suite ended after $$((SECONDS - began)) s: $$counts"; \
 		files="$$files $(RESULTS)/e2e-$$suite.json"; \

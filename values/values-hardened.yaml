@@ -11,6 +11,9 @@ collection:
   # An application that asks for fewer replicas inherits that write consistency factor.
   spareReplicas: true
 
+# A dead node costs seconds, however many collections are written to.
+nodeFailure: {enabled: true}
+
 # Clients find the CA in the ConfigMap q-qdrant-trust. Add the DNS name of the load balancer to tls.extraNames.
 tls: {mode: strict, issuer: shepherd}
 

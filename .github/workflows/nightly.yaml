@@ -1,5 +1,5 @@
 # Checks that take too long for every change: the suites at full size, the oldest and newest versions, fuzzing, random
-# sequences, the slow tests, arm64 and security scans.
+# sequences, network faults, the slow tests, arm64 and security scans.
 name: nightly
 on:
   schedule:
@@ -139,6 +139,18 @@ jobs:
       - run: make qdrant-binary
       - run: make programs
       - run: make test-sequences MINUTES=60
+  faults:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version-file: go.mod, cache: false}
+      # The pods of these tests are network namespaces, which Ubuntu gives only to root.
+      - run: make test-servers PACKAGES=./tests/faults
+        env:
+          GOFLAGS: -trimpath '-exec=sudo --preserve-env'
   test-all:
     strategy:
       fail-fast: false

@@ -422,6 +422,13 @@ fence:
   # @max: 60
   afterSeconds: 5
 
+# -- What shepherd does in the first seconds after a node has died (docs/operations/node-failure.md). Needs shepherd.
+nodeFailure:
+  # -- The sidecars make new connections to a lost peer fail at once, and get its replicas marked Dead, so that they are
+  # recovered when it returns. That needs the fence, three peers, and no mesh. With `guard.enabled`, tend also evicts a
+  # proxy on a dead node. The price is a recovery after each silence of four seconds. A change restarts the pods.
+  enabled: false
+
 # -- What shepherd does about a peer that lost its data. Needs shepherd.
 recovery:
   # -- Replace a peer whose volume is gone, if each of its shards is Active on another peer. Shepherd drops its replicas
@@ -446,7 +453,8 @@ recovery:
 
 # -- A ValidatingAdmissionPolicy that refuses to scale the StatefulSet down below the highest replication factor, or
 # while replicas are missing, not Active or being transferred. A second policy keeps unready pods on their revision
-# during a stuck upgrade. With `recovery.deleteClaims`, a third checks each claim that shepherd deletes. Needs shepherd.
+# during a stuck upgrade. With `recovery.deleteClaims`, a third checks each claim that shepherd deletes, and with
+# `nodeFailure.enabled`, a fourth each pod that it evicts. Needs shepherd.
 guard:
   # -- Create the policy. It is cluster-scoped, so you need permission to create admission policies to install the
   # release.

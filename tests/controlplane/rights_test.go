@@ -113,6 +113,11 @@ func needsOfTendWithReplacements(d *deployment) []need {
 		need{verb: "get", resource: "nodes", everywhere: true, by: by}, need{verb: "list", resource: "nodes", everywhere: true, by: by})
 }
 
+// needsOfTendWithEvictions adds what nodeFailure.enabled does beside the proxy.
+func needsOfTendWithEvictions(d *deployment) []need {
+	return append(needsOfTend(d), need{verb: "create", resource: "pods/eviction", by: "kube.Client.Evict"})
+}
+
 // needsOfTendWithZones adds what rebalance.readNodeZones does.
 func needsOfTendWithZones(d *deployment) []need {
 	return append(needsOfTend(d), need{verb: "get", resource: "nodes", everywhere: true, by: "kube.Client.Pods, with ReadNodes"})
@@ -225,6 +230,13 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 			return fmt.Errorf("a pod that came in its place is not spared: %w", err)
 		}
 		return nil
+	},
+	"kube.Client.Evict": func(ctx context.Context, c caller) error {
+		proxies, err := c.SelectPods(ctx, "app=qdrant-proxy")
+		if err != nil || len(proxies) == 0 {
+			return fmt.Errorf("there is no proxy: %w", err)
+		}
+		return c.Evict(ctx, proxies[0])
 	},
 	"kube.Client.Grow": func(ctx context.Context, c caller) error {
 		volumes, err := c.Volumes(ctx)
@@ -358,6 +370,7 @@ func TestRights(t *testing.T) {
 			scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, guard: {enabled: true}, terminationGracePeriodSeconds: 3600, recovery: {deleteClaims: true, replaceLostNodes: true}}`),
 			1, nil, needsOfTendWithReplacements,
 		},
+		"values_dev_with_evictions": {scenario(t, "values-dev.yaml", withEvictions), 1, nil, needsOfTendWithEvictions},
 		"values_dev_with_authority": {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, issuer: shepherd}}`), 1, nil, needsOfTendWithAuthority},
 		"values_dev_with_issuer":    {scenario(t, "values-dev.yaml", `{shepherd: {enabled: true}, terminationGracePeriodSeconds: 3600, tls: {mode: strict, existingSecret: certificate}}`), 1, nil, needsOfTendWithIssuer},
 	} {

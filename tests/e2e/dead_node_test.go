@@ -4,9 +4,11 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -29,12 +31,12 @@ const (
 	oneOnEachNode = "{podAntiAffinity: hard, performance: {updateRateLimit: 4}}"
 	// outageRate is the number of writes, and of searches, that the stream sends in a second.
 	outageRate = 20
-	// outageOfADeadNode is what the suite allows. A client that is tied to the node has twice as much.
-	outageOfADeadNode = 25 * time.Second
+	// outageOfADeadNode is what the suite allows. Without nodeFailure.enabled, ten collections have three times as much.
+	outageOfADeadNode = 10 * time.Second
 )
 
-// TestDeadNode: Given the default installation, and a client of its Service that does not retry; When the node dies that has a server and
-// the client's proxy; Then writes and searches fail for seconds, and none is lost. Either proxy finds the snapshots of the other,
+// TestDeadNode: Given the default installation, and a client of its Service that writes to ten collections and does not retry; When the node
+// dies that has a server and the client's proxy; Then writes and searches fail for seconds at most, and none is lost. Either proxy finds the snapshots of the other,
 // and the leader hands over before it stops.
 func TestDeadNode(t *testing.T) {
 	c := requireCluster(t)
@@ -45,11 +47,26 @@ func TestDeadNode(t *testing.T) {
 
 	t.Run("snapshots_through_either_proxy", d.testSnapshotsThroughEitherProxy)
 	t.Run("with_a_server_and_the_proxy", func(t *testing.T) {
-		s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 1)
-		from, to := s.letNodeDie(t, s.busiestNode(t, (&proxied{deployment: d}).pods(t), "nginx"))
+		s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 10)
+		node := s.busiestNode(t, (&proxied{deployment: d}).pods(t), "nginx")
+		survivors := slices.DeleteFunc(d.Pods(t), func(pod corev1.Pod) bool { return pod.Spec.NodeName == node })
+		s.restartContainerAndSandbox(t, survivors[0], survivors[1])
+		d.moveTendOff(t, node)
+		from, to := s.letNodeDie(t, node, func() {
+			for _, pod := range survivors {
+				assert.Contains(t, d.hostsOf(t, pod), "\n 224.0.0.0 q-qdrant-")
+			}
+		})
 		writes, searches := s.finish(t, from, to)
 		assert.LessOrEqual(t, writes.Outage, outageOfADeadNode, "writes")
 		assert.LessOrEqual(t, searches.Outage, outageOfADeadNode, "searches")
+		d.awaitEvent(t, "PeerLost")
+		d.awaitEvent(t, "ProxyEvicted", node)
+		for _, pod := range d.Pods(t) {
+			hosts := d.hostsOf(t, pod)
+			assert.Contains(t, hosts, pod.Status.PodIP+"\t"+pod.Name+".", "the kubelet's line")
+			assert.NotContains(t, hosts, "\n 224.0.0.0")
+		}
 	})
 	t.Run("the_leader_hands_over", func(t *testing.T) {
 		leader, _ := d.leaderAndFollower(t)
@@ -63,6 +80,51 @@ func TestDeadNode(t *testing.T) {
 		assert.Regexp(t, "handed the leadership over|stopping without a handover.*the new leader", string(said))
 		t.Log(regexp.MustCompile(`.*(handed the|without a handover).*`).FindString(string(said)))
 	})
+}
+
+// restartContainerAndSandbox has the kubelet mount the servers' /etc/hosts anew, in both ways in which it does that within a pod.
+func (s *outageScene) restartContainerAndSandbox(t *testing.T, container, sandbox corev1.Pod) {
+	t.Helper()
+	await := func(pod corev1.Pod) {
+		before := pod.Status.ContainerStatuses[0].RestartCount
+		_, err := s.d.cluster.WaitPod(t.Context(), pod.Namespace, pod.Name, "restarted", timeouts.Rollout, func(now *corev1.Pod) bool {
+			return now.UID == pod.UID && now.Status.ContainerStatuses[0].RestartCount > before
+		})
+		require.NoError(t, err)
+		s.awaitWhole(t)
+	}
+	require.NoError(t, s.d.cluster.Kill(t.Context(), container.Namespace, container.Name, k8s.Container))
+	await(container)
+	require.NoError(t, s.d.cluster.KillSandbox(t.Context(), sandbox))
+	await(sandbox)
+}
+
+func (d *deployment) hostsOf(t *testing.T, pod corev1.Pod) string {
+	t.Helper()
+	hosts, err := d.cluster.Bash(t.Context(), d.namespace, pod.Name, "cat /etc/hosts")
+	require.NoError(t, err)
+	return hosts
+}
+
+// moveTendOff has tend scheduled again if it is on the node of a proxy, which it only prefers not to be.
+func (d *deployment) moveTendOff(t *testing.T, node string) {
+	t.Helper()
+	tend, err := d.tend(t.Context())
+	require.NoError(t, err)
+	if tend.Spec.NodeName != node {
+		return
+	}
+	t.Logf("tend is on node %s too, and is moved", node)
+	require.NoError(t, d.cluster.Cordon(t.Context(), node, true))
+	defer func() { assert.NoError(t, d.cluster.Cordon(t.Context(), node, false)) }()
+	require.NoError(t, d.cluster.CoreV1().Pods(d.namespace).Delete(t.Context(), tend.Name, metav1.DeleteOptions{}))
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, "another tend", func(ctx context.Context) error {
+		if now, err := d.tend(ctx); err != nil || now.UID == tend.UID {
+			return errors.Join(errors.New("none runs"), err)
+		}
+		return nil
+	}))
+	d.awaitMetric(t, "shepherd_leader", timeouts.Rollout, func(value float64) bool { return value == 1 })
 }
 
 func requireNodeContainers(t *testing.T, c *cluster.Cluster) {
@@ -95,15 +157,20 @@ func (d *deployment) testSnapshotsThroughEitherProxy(t *testing.T) {
 	proxies := (&proxied{deployment: d}).pods(t)
 	require.Len(t, proxies, 2)
 	assert.NotEqual(t, proxies[0].Spec.NodeName, proxies[1].Spec.NodeName)
-	trust, err := d.cluster.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-qdrant-trust", metav1.GetOptions{})
-	require.NoError(t, err)
 	result, err := d.cluster.RunPod(t.Context(), d.namespace, k8s.PodOptions{
 		Image: images.Nginx, Labels: map[string]string{"qdrant-client": "true"},
 		Script: snapshotScript, Args: []string{proxies[0].Status.PodIP, proxies[1].Status.PodIP},
-		Env: []corev1.EnvVar{{Name: "CA", Value: trust.Data["ca.crt"]}, {Name: "KEY", Value: d.keys["api-key"]}},
+		Env: []corev1.EnvVar{{Name: "CA", Value: d.trustedCAs(t)}, {Name: "KEY", Value: d.keys["api-key"]}},
 	})
 	require.NoError(t, err)
 	assert.Zero(t, result.ExitCode, result.Output)
+}
+
+func (d *deployment) trustedCAs(t *testing.T) string {
+	t.Helper()
+	trust, err := d.cluster.CoreV1().ConfigMaps(d.namespace).Get(t.Context(), "q-qdrant-trust", metav1.GetOptions{})
+	require.NoError(t, err)
+	return trust.Data["ca.crt"]
 }
 
 // entrance is a Service of the release, as a client on a node that stays alive sees it.
@@ -203,7 +270,7 @@ func (s *outageScene) busiestNode(t *testing.T, pods []corev1.Pod, container str
 
 // letNodeDie returns when the node is back, with the times between which it was dead. It stays dead until Kubernetes has
 // noticed that, and the client has been served for a while since.
-func (s *outageScene) letNodeDie(t *testing.T, node string) (from, to time.Time) {
+func (s *outageScene) letNodeDie(t *testing.T, node string, atItsEnd ...func()) (from, to time.Time) {
 	t.Helper()
 	from = time.Now()
 	revive, err := s.d.cluster.FreezeNode(t.Context(), node)
@@ -215,18 +282,26 @@ func (s *outageScene) letNodeDie(t *testing.T, node string) (from, to time.Time)
 	s.awaitWrites(t)
 	s.awaitWrites(t)
 	to = time.Now()
+	for _, look := range atItsEnd {
+		look()
+	}
 	require.NoError(t, revive())
 	return from, to
+}
+
+func (s *outageScene) awaitWhole(t *testing.T) {
+	t.Helper()
+	s.ledgers[0].awaitWhole(t, 3)
+	for _, x := range s.ledgers {
+		s.d.awaitActive(t, x.collection, 3)
+	}
 }
 
 // finish waits until the cluster is whole, and requires that no write is lost. It returns the figures of the requests that fell due
 // between two times.
 func (s *outageScene) finish(t *testing.T, from, to time.Time) (writes, searches ledger.StreamFigures) {
 	t.Helper()
-	s.ledgers[0].awaitWhole(t, 3)
-	for _, x := range s.ledgers {
-		s.d.awaitActive(t, x.collection, 3)
-	}
+	s.awaitWhole(t)
 	for _, x := range s.ledgers {
 		x.Stop()
 	}
@@ -238,14 +313,15 @@ func (s *outageScene) finish(t *testing.T, from, to time.Time) (writes, searches
 		searches = s.withShare(searches, ofSearches)
 		dropCollection(t, s.d.connect(t, s.d.keys["api-key"]), x.collection)
 	}
-	t.Logf("OUTAGE %s, in %.0f s: writes %.2f s, the longest %.2f s; searches %.2f s", t.Name(),
-		to.Sub(from).Seconds(), writes.Outage.Seconds(), writes.Longest.Seconds(), searches.Outage.Seconds())
+	t.Logf("OUTAGE %s, in %.0f s: writes %.2f s, slow for %.2f s, the longest %.2f s; searches %.2f s", t.Name(),
+		to.Sub(from).Seconds(), writes.Outage.Seconds(), writes.Slow.Seconds(), writes.Longest.Seconds(), searches.Outage.Seconds())
 	return writes, searches
 }
 
 // withShare adds the figures of one collection to those of the client.
 func (s *outageScene) withShare(sum, one ledger.StreamFigures) ledger.StreamFigures {
 	sum.Outage += one.Outage / time.Duration(len(s.ledgers))
+	sum.Slow += one.Slow / time.Duration(len(s.ledgers))
 	sum.Longest = max(sum.Longest, one.Longest)
 	return sum
 }

@@ -6,18 +6,27 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/manual"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -87,19 +96,25 @@ func (b outageBenchmark) run(t *testing.T) {
 	t.Helper()
 	b.repeat(t, "node_of_the_client", b.loseNodeOfClient)
 	b.repeat(t, "rollout", b.rollOut)
-	t.Run("node_of_the_leader", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.loseNodeOf(true)) })
+	b.repeat(t, "node_of_the_leader", b.loseNodeOf(true))
+	inRounds(t, "go_client", func(t *testing.T) { b.measure(t, b.goClient(t), 1, b.loseNodeOfClient) })
+	inRounds(t, "python_client", func(t *testing.T) { b.measure(t, b.pythonClient(t), 1, b.loseNodeOfClient) })
+	inRounds(t, "new_connections", func(t *testing.T) { b.measure(t, b.unpooled(t), 1, b.loseNodeOfClient) })
+	inRounds(t, "ten_collections", func(t *testing.T) { b.measure(t, b.pooled(t), 10, b.loseNodeOfClient) })
 	t.Run("node_of_a_follower", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.loseNodeOf(false)) })
-	t.Run("go_client", func(t *testing.T) { b.measure(t, b.goClient(t), 1, b.loseNodeOfClient) })
-	t.Run("new_connections", func(t *testing.T) { b.measure(t, b.unpooled(t), 1, b.loseNodeOfClient) })
-	t.Run("ten_collections", func(t *testing.T) { b.measure(t, b.pooled(t), 10, b.loseNodeOfClient) })
 	t.Run("killed_server", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.killServer) })
 	t.Run("returning_pod", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.returnAfterTwoMinutes) })
 }
 
 func (b outageBenchmark) repeat(t *testing.T, name string, happen event) {
 	t.Helper()
+	inRounds(t, name, func(t *testing.T) { b.measure(t, b.pooled(t), 1, happen) })
+}
+
+func inRounds(t *testing.T, name string, run func(*testing.T)) {
+	t.Helper()
 	for round := range rounds {
-		t.Run(fmt.Sprintf("%s_%d", name, round+1), func(t *testing.T) { b.measure(t, b.pooled(t), 1, happen) })
+		t.Run(fmt.Sprintf("%s_%d", name, round+1), run)
 	}
 }
 
@@ -117,6 +132,25 @@ func (e entrance) goClient(t *testing.T) ledger.GRPC {
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, db.Close()) })
 	return ledger.GRPC{db.Raw()}
+}
+
+// pythonClient is Qdrant's, over gRPC and with the options of the manual. The stream reaches it over loopback.
+func (e entrance) pythonClient(t *testing.T) ledger.REST {
+	t.Helper()
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	require.NoError(t, os.WriteFile(ca, nil, 0o600))
+	if e.d.tls != nil {
+		require.NoError(t, os.WriteFile(ca, []byte(e.d.trustedCAs(t)), 0o600))
+	}
+	options, _, _ := strings.Cut(manual.Under(t, "connect.md", "Python over gRPC").Text, "client = ")
+	address := qdrantprocess.FreeAddress(t)
+	command := exec.Command("qdrant-python", "testdata/python_client.py", address, e.grpc, options)
+	command.Env = append(os.Environ(), "QDRANT_CA="+ca, "QDRANT_API_KEY="+e.d.keys["api-key"])
+	command.Stderr = os.Stderr
+	python, err := childprocess.Start(command, childprocess.Files{})
+	require.NoError(t, err, "`make programs` installs qdrant-python")
+	t.Cleanup(python.Kill)
+	return ledger.REST{URLs: []string{"http://" + address}, Client: ledger.Pool(nil)}
 }
 
 func (e entrance) unpooled(t *testing.T) ledger.REST {
@@ -138,13 +172,25 @@ func (b outageBenchmark) pod(t *testing.T, leads bool) corev1.Pod {
 
 func (b outageBenchmark) loseNodeOf(leader bool) event {
 	return func(t *testing.T, s *outageScene) (from, to time.Time) {
+		if b.d.shepherd {
+			b.d.forgetEviction(t)
+		}
 		return s.letNodeDie(t, b.pod(t, leader).Spec.NodeName)
 	}
+}
+
+// forgetEviction spares each event the five minutes between two evictions of a proxy.
+func (d *deployment) forgetEviction(t *testing.T) {
+	t.Helper()
+	patch := fmt.Appendf(nil, `{"data": {%q: null}}`, protocol.KeyProxyEvicted)
+	_, err := d.cluster.CoreV1().ConfigMaps(d.namespace).Patch(t.Context(), "q-shepherd", types.MergePatchType, patch, metav1.PatchOptions{})
+	require.NoError(t, err)
 }
 
 // loseNodeOfClient takes the node that has most of the client's requests. It has a server, and in this chart a proxy.
 func (b outageBenchmark) loseNodeOfClient(t *testing.T, s *outageScene) (from, to time.Time) {
 	if b.d.shepherd {
+		b.d.forgetEviction(t)
 		return s.letNodeDie(t, s.busiestNode(t, (&proxied{deployment: b.d}).pods(t), "nginx"))
 	}
 	return s.letNodeDie(t, s.busiestNode(t, b.d.Pods(t), k8s.Container))

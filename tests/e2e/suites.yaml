@@ -57,7 +57,8 @@ suites:
     breaksNodes: true
     tests: [TestDeadNode]
     needs: [nginx]
-    uses: []
+    uses:
+      - "q-shepherd: create pods/eviction"
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
     minutes: 46

@@ -4,6 +4,7 @@ package faults
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -94,10 +95,12 @@ func TestHealthyWorkIsNotFenced(t *testing.T) {
 	for name, test := range map[string]struct {
 		peers int
 		scene func(*release)
+		// losesPeer is true if the others divert the name of pod 0.
+		losesPeer bool
 	}{
 		"a rollout":        {scene: rollOut},
 		"a paused server":  {scene: pauseServer},
-		"a dead node":      {scene: loseNode},
+		"a dead node":      {scene: loseNode, losesPeer: true},
 		"two full volumes": {scene: fillTwoVolumes},
 		"a scale-down":     {scene: scaleDown, peers: 4},
 	} {
@@ -107,6 +110,9 @@ func TestHealthyWorkIsNotFenced(t *testing.T) {
 			ledgers := r.writeWithEachOrdering(3, 2)
 			test.scene(r)
 			r.requireUnharmed(ledgers)
+			for _, p := range r.pods {
+				assert.Equal(t, test.losesPeer && p.ordinal > 0, strings.Contains(p.log("shepherd"), peerLost), p.name)
+			}
 		})
 	}
 }
@@ -122,13 +128,23 @@ func TestAKilledLeaderFencesNobody(t *testing.T) {
 			r.requireUnharmed(ledgers)
 		})
 	}
+	// After the leader, the pod sends its writes to the third peer, which has yet to give up the leader itself.
+	t.Run("ordered writes through the lowest id alone", func(t *testing.T) {
+		r := startRelease(t, setup{values: "cluster: {tickPeriodMs: 100}"})
+		r.lead(r.pods[0])
+		r.create("docs", 1, 3, 2)
+		writer := r.write("docs", medium, 40, r.pods[2])
+		r.awaitWrites(writer)
+		r.killLeader()
+		r.requireUnharmed([]*ledger.Ledger{writer})
+	})
 	t.Run("one of three replicas is Dead", func(t *testing.T) {
 		r := startRelease(t, setup{values: "cluster: {tickPeriodMs: 100}"})
 		r.lead(r.pods[0])
 		ledgers := r.writeWithEachOrdering(3, 2)
 		// Over its quota, the server does not recover.
 		expand := r.pods[1].fillVolume()
-		r.awaitDead(r.pods[1])
+		r.awaitDead(r.pods[1], r.collections...)
 		r.killLeader()
 		expand()
 		r.requireUnharmed(ledgers)
@@ -143,11 +159,11 @@ func (r *release) killLeader() {
 	leader.startServer()
 }
 
-// awaitDead waits until all replicas on a pod are.
-func (r *release) awaitDead(p *pod) {
+// awaitDead waits until a pod's replicas of some collections are.
+func (r *release) awaitDead(p *pod, collections ...string) {
 	witness := r.pods[(p.ordinal+1)%len(r.pods)]
-	for _, collection := range r.collections {
-		poll.EventuallyTrue(r.t, "Dead replicas on "+p.name, func() bool {
+	for _, collection := range collections {
+		poll.EventuallyTrue(r.t, "Dead replicas of "+collection+" on "+p.name, func() bool {
 			listed, err := witness.CollectionCluster(r.t.Context(), collection)
 			for _, replica := range listed.Replicas {
 				if replica.Peer == p.id && replica.State != clusterapi.Dead {

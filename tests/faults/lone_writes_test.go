@@ -196,6 +196,7 @@ func TestRefusedConnectionsWithMediumOrdering(t *testing.T) {
 	assert.Contains(t, s.awaitEvent("PeerFenced"), "acknowledges writes to shard docs/0 alone")
 	lost := s.heal()
 	assert.NotEmpty(t, lost, "no fence is quick enough for a refused connection")
+	assert.True(t, s.copiedWholeShard(), "a replica that is ahead is overwritten")
 	until := s.requireRecorded(lost).Until.Format(time.RFC3339)
 	fence := s.a.claim().Isolation
 	assert.GreaterOrEqual(t, fence.Lifted.Sub(fence.Fenced), 19*time.Second, "the readiness probe fails after 14 seconds")

@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net/http"
 	"os"
@@ -56,6 +57,7 @@ func (r *release) newPod(ordinal int) *pod {
 	p.put("config/production.yaml", p.localized(r.serverConfig()))
 	p.put("etc/resolv.conf", "nameserver "+r.network.address(1)+"\n")
 	p.put("etc/nsswitch.conf", "hosts: files dns\n")
+	p.reboot()
 	// A file system of its own can be filled, and the scenes do not depend on the machine's disk.
 	require.NoError(r.t, os.Mkdir(p.path("storage"), 0o750))
 	require.NoError(r.t, syscall.Mount("volume", p.path("storage"), "tmpfs", 0, "size=8g"))
@@ -104,12 +106,33 @@ func (p *pod) environment(container corev1.Container) []string {
 	return env
 }
 
-// exec starts a container. It has the files of /etc that a kubelet would give it.
-func (p *pod) exec(log string, env []string, args ...string) *childprocess.Process {
-	const script = `for file in hosts resolv.conf nsswitch.conf; do mount -n --bind "etc/$file" "/etc/$file" || exit; done; exec "$@"`
-	args = p.inside(append([]string{"unshare", "--mount", "sh", "-c", script, "sh"}, args...)...)
+// reboot gives the pod's node another boot id.
+func (p *pod) reboot() { p.put("boot-id", rand.Text()+"\n") }
+
+// hostsFile returns what a container has as /etc/hosts: its own mount, or else the kubelet's file.
+func hostsFile(container corev1.Container) string {
+	for _, mount := range container.VolumeMounts {
+		if mount.MountPath == "/etc/hosts" {
+			return filepath.Join(mount.Name, mount.SubPath)
+		}
+	}
+	return "etc/hosts"
+}
+
+// containerScript gives a container the files that it would get from its node. Its first argument is the hosts file.
+const containerScript = `set -e
+mount -n --bind "$1" /etc/hosts
+mount -n --bind etc/resolv.conf /etc/resolv.conf
+mount -n --bind etc/nsswitch.conf /etc/nsswitch.conf
+mount -n --bind boot-id /proc/sys/kernel/random/boot_id
+shift
+exec "$@"`
+
+// exec starts a container with further variables.
+func (p *pod) exec(log string, container corev1.Container, env []string, args ...string) *childprocess.Process {
+	args = p.inside(append([]string{"unshare", "--mount", "sh", "-c", containerScript, "sh", hostsFile(container)}, args...)...)
 	command := exec.Command(args[0], args[1:]...)
-	command.Dir, command.Env = p.home, env
+	command.Dir, command.Env = p.home, append(p.environment(container), env...)
 	process, err := childprocess.Start(command, childprocess.Files{Log: p.path(log + ".log")})
 	require.NoError(p.t, err)
 	return process
@@ -120,13 +143,19 @@ func (p *pod) execShepherd(name string) *childprocess.Process {
 	container := containers[slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == name })]
 	self, err := os.Executable()
 	require.NoError(p.t, err)
-	env := append(p.environment(container), apiVariable+"="+p.release.api, "SHEPHERD_STORAGE="+p.path("storage"), "SHEPHERD_LOG_FORMAT=text")
-	return p.exec("shepherd", env, append([]string{self}, container.Args...)...)
+	env := []string{apiVariable + "=" + p.release.api, "SHEPHERD_STORAGE=" + p.path("storage"), "SHEPHERD_LOG_FORMAT=text"}
+	return p.exec("shepherd", container, env, append([]string{self}, container.Args...)...)
 }
 
 // start runs a new pod on the volume, at a new address.
 func (p *pod) start() {
+	p.createSandbox()
+	p.startContainers()
+}
+
+func (p *pod) createSandbox() {
 	p.sandbox = p.release.network.newSandbox(p.host())
+	p.release.http.CloseIdleConnections() // those to a dead node would hang
 	p.put("etc/hosts", "127.0.0.1 localhost\n"+p.ip+" "+p.host()+" "+p.name+"\n")
 	for _, emptyDir := range []string{"init", "shepherd", "snapshots"} {
 		require.NoError(p.t, os.RemoveAll(p.path(emptyDir)))
@@ -134,6 +163,9 @@ func (p *pod) start() {
 	}
 	p.reportDeleted(false)
 	p.reportServer(corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}})
+}
+
+func (p *pod) startContainers() {
 	if !p.release.plain {
 		initContainer := p.execShepherd("shepherd-start")
 		defer initContainer.Kill()
@@ -147,13 +179,16 @@ func (p *pod) start() {
 func (p *pod) startSidecar() { p.sidecar = p.execShepherd("shepherd-watch") }
 
 func (p *pod) startServer() {
-	env := append(p.environment(p.release.podSpec().Containers[0]), "RUN_MODE=production", "QDRANT__TELEMETRY_DISABLED=true",
-		"QDRANT__SERVICE__API_KEY="+apiKey, "QDRANT__CLUSTER__PEER_ID="+p.id.String())
+	container := p.release.podSpec().Containers[0]
+	env := []string{
+		"RUN_MODE=production", "QDRANT__TELEMETRY_DISABLED=true", "QDRANT__SERVICE__API_KEY=" + apiKey, "QDRANT__CLUSTER__PEER_ID=" + p.id.String(),
+	}
 	args := []string{"bash", "config/start.sh"}
 	if p.release.plain {
+		container.VolumeMounts = nil
 		args = []string{"./qdrant", "--uri", "http://" + p.host() + ":6335", "--bootstrap", "http://q-0." + shepherdtest.Domain + ":6335"}
 	}
-	p.server = p.exec("qdrant", env, args...)
+	p.server = p.exec("qdrant", container, env, args...)
 	p.reportServer(corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
 }
 

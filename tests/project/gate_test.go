@@ -44,7 +44,7 @@ func withTests(t *testing.T, tags string, patterns ...string) []string {
 
 // onlyAtNight are the packages whose tests would take the gate beyond its 30 minutes. The workflows run them.
 var onlyAtNight = []string{
-	"./tests/gate", "./tests/publish", "./tests/sequences", "./tests/alerts", "./tests/up", "./internal/dev/bench",
+	"./tests/gate", "./tests/publish", "./tests/sequences", "./tests/faults", "./tests/alerts", "./tests/up", "./internal/dev/bench",
 	"./tests/internal/crds", "./tests/internal/randomvalues", "./tests/internal/release",
 	"./tools/bench", "./tools/gen", "./tools/image", "./tools/summary", "./tools/vulncheck", "./tools/up", "./tools/kubectl",
 }

@@ -76,6 +76,9 @@ func rightsToInstall(object chart.Object) []preflight.Right {
 	case *rbacv1.ClusterRole:
 		return append(rights, grantedRights(typed.Rules, "")...)
 	case *admissionv1.ValidatingAdmissionPolicy:
+		if typed.Spec.ParamKind == nil {
+			return rights
+		}
 		parameter := schema.FromAPIVersionAndKind(typed.Spec.ParamKind.APIVersion, typed.Spec.ParamKind.Kind)
 		return append(rights, rightsOn(parameter, "", "get")...)
 	}

@@ -26,6 +26,8 @@ tls: {mode: strict, issuer: shepherd}
 rebalance: {readNodeZones: true}
 autoscaling: {enabled: true}
 guard: {enabled: true}
+proxy: {enabled: true, tls: {shareServerCertificate: true}}
+nodeFailure: {enabled: true}
 recovery: {deleteClaims: true, replaceLostNodes: true}
 volumeSnapshots: {enabled: true}
 `)

@@ -198,9 +198,21 @@ ends() {
   { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
   [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
 }
+{{- if include "qdrant.divertsPeers" .root }}
+# The sidecar diverts the names of lost peers in /etc/hosts, and renews a deadline meanwhile. If it dies, the file is
+# restored in place, so that no two servers stay apart.
+end_old_diversions() {
+  local deadline
+  read -r deadline < /qdrant/shepherd/hosts.deadline || return 0
+  [ "${EPOCHREALTIME/[.,]/}" -lt "$deadline" ] || cat /qdrant/shepherd/hosts.clean 1<> /etc/hosts || true
+}
+{{- end }}
 enforce() {
   until fenced || has_active_dummy; do
     kill -0 "$server" || return 0
+    {{- if include "qdrant.divertsPeers" .root }}
+    end_old_diversions
+    {{- end }}
     sleep 0.5
   done
   kill -0 "$server" || return 0

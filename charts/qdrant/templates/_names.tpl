@@ -273,6 +273,10 @@ the full name makes it unique.
 {{ include "qdrant.guard.name" . }}.claims
 {{- end }}
 
+{{- define "qdrant.guard.evictions.name" -}}
+{{ include "qdrant.guard.name" . }}.evictions
+{{- end }}
+
 {{/*
 The image of shepherd. Without a repository, as in a clone, it has a name under .invalid, which nobody can register, so that
 the chart still renders. qdrant.validate.shepherd and no-image-job.yaml keep that name from a running release.

@@ -190,6 +190,10 @@ securityContext:
     {{- if .Values.shepherd.enabled }}
     - {name: shepherd, mountPath: /qdrant/shepherd, readOnly: true}
     {{- end }}
+    {{- if include "qdrant.divertsPeers" . }}
+    # The init container writes this file. It is writable, so that the start script can end the diversions of a dead sidecar.
+    - {name: shepherd, mountPath: /etc/hosts, subPath: hosts}
+    {{- end }}
     {{- if eq .Values.tls.mode "strict" }}
     - {name: qdrant-tls, mountPath: /qdrant/tls, readOnly: true}
     {{- end }}

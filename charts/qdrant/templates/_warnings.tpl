@@ -17,6 +17,7 @@ strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's wr
 {{- include "qdrant.warnings.entrance" . }}
 {{- if $v.loadBalancer.enabled }}{{ include "qdrant.warnings.affinity" . }}{{ end }}
 {{- include "qdrant.warnings.cpuTarget" . }}
+{{- if $v.nodeFailure.enabled }}{{ include "qdrant.warnings.nodeFailure" . }}{{ end }}
 {{- $inBucket := regexMatch `"snapshots_storage":"(s3|gcs|azure)"` (toJson $v.config) }}
 {{- if and $inBucket $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) }}
 the network policy keeps the servers from the bucket of snapshots_storage. Allow it in networkPolicy.extraEgress.

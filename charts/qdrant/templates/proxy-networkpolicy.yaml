@@ -12,7 +12,7 @@ spec:
   {{- $entrance := include "qdrant.networkPolicy.entrance" . }}
   {{- $scrapers := include "qdrant.proxy.measured" . | empty | ternary list .Values.networkPolicy.metrics }}
   {{- $probed := eq (include "qdrant.slo.via" .) "proxy" }}
-  {{- if or $entrance $scrapers $probed }}
+  {{- if or $entrance $scrapers $probed (include "qdrant.evictsProxies" .) }}
   ingress:
     {{- with $entrance }}
     - from:
@@ -22,6 +22,15 @@ spec:
     {{- end }}
     {{- if $probed }}
     {{- include "qdrant.slo.ingress" . | nindent 4 }}
+    {{- end }}
+    {{- if include "qdrant.evictsProxies" . }}
+    # The probes of tend.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "qdrant.shepherd.selectorLabels" . | nindent 14 }}
+      ports:
+        - {port: 6333, protocol: TCP}
     {{- end }}
     {{- with $scrapers }}
     - from:

@@ -20,7 +20,7 @@ spec:
       {{- $labels := merge (include "qdrant.backup.identityLabels" . | fromYaml) (include "qdrant.shepherd.selectorLabels" . | fromYaml) }}
       {{- include "qdrant.helper.metadata" (dict "root" . "labels" $labels "port" 6338 "identity" (and .Values.backup.enabled .Values.backup.serviceAccountAnnotations)) | nindent 6 }}
     spec:
-      {{- include "qdrant.helper.podOptions" . | nindent 6 }}
+      {{- include "qdrant.tend.podOptions" . | nindent 6 }}
       serviceAccountName: {{ include "qdrant.shepherd.name" . | quote }}
       terminationGracePeriodSeconds: 30
       containers:
@@ -44,6 +44,9 @@ spec:
             {{- with .Values.standby.role }}
             - {name: SHEPHERD_ROLE, value: {{ . }}}
             - {name: SHEPHERD_WRITING_PROXIES, value: "app={{ include "qdrant.name" $ }}-proxy,app.kubernetes.io/instance={{ $.Release.Name }},qdrant-shepherd.io/role!=standby"}
+            {{- end }}
+            {{- if include "qdrant.evictsProxies" . }}
+            - {name: SHEPHERD_EVICT_DEAD_PROXIES, value: "app={{ include "qdrant.name" . }}-proxy,app.kubernetes.io/instance={{ .Release.Name }}"}
             {{- end }}
             {{- with without (list (include "qdrant.peerTimeout" .)) "60" | first }}
             - {name: SHEPHERD_PEER_TIMEOUT, value: {{ . }}s}

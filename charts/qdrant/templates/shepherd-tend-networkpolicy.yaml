@@ -22,6 +22,15 @@ spec:
         {{- if .Values.audit.enabled }}
         - {port: 6338, protocol: TCP}
         {{- end }}
+    {{- if include "qdrant.evictsProxies" . }}
+    # The probes of the proxies.
+    - to:
+        - podSelector:
+            matchLabels:
+              {{- include "qdrant.proxy.selectorLabels" . | nindent 14 }}
+      ports:
+        - {port: 6333, protocol: TCP}
+    {{- end }}
     {{- if .Values.backup.enabled }}
     {{- include "qdrant.backup.egress" . | nindent 4 }}
     {{- end }}

@@ -37,6 +37,12 @@ rules:
     resourceNames:
       {{- include "qdrant.shepherd.ordinalNames" (dict "root" . "prefix" "qdrant-storage-") | nindent 6 }}
     verbs: [get, patch]
+  {{- if include "qdrant.evictsProxies" . }}
+  # To evict a proxy on a dead node. The names of the proxies are random, so an admission policy confines this to them.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  {{- end }}
   {{- if .Values.persistence.growth.enabled }}
   # To grow the claims.
   - apiGroups: [""]

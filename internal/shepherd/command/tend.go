@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/deadproxy"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/featurecheck"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/indexing"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
@@ -32,6 +33,7 @@ type tendOptions struct {
 	applicationFlags
 	roleFlags
 	pod, metricsListen, snapshotObject string
+	evictableProxies                   string
 	checkIndexingEvery                 time.Duration
 
 	loop      tend.Options
@@ -63,6 +65,7 @@ func (o *tendOptions) addFlags(f *flags) {
 	f.duration(&o.backups.VerifyWithin, "verify-within", 0, "for alerts: maximum age of the newest verified backup")
 	f.volumeSnapshotObject(&o.snapshotObject)
 	f.duration(&o.snapshots.RPO, "volume-snapshot-rpo", defaultRPO, "for alerts: maximum age of the newest set of volume snapshots")
+	f.StringVar(&o.evictableProxies, "evict-dead-proxies", "", "label selector of the proxies, of which one is evicted when its node is dead; empty: none is")
 	f.BoolVar(&o.loop.DryRun, "dry-run", false, "log the changes without making them; only the ConfigMap of the guard is updated")
 }
 
@@ -126,6 +129,7 @@ func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.
 		{o.indexMonitor(apps, checks), !o.loop.DryRun},
 		{featureService{apps, checks}, !o.loop.DryRun},
 		{apps.writeGate(), o.role != ""},
+		{o.evictor(s, client, events), o.evictableProxies != "" && !o.loop.DryRun},
 		{o.reconciler(s, peers, client, events, registry, checks), true},
 	}
 }
@@ -135,6 +139,10 @@ func (o *tendOptions) trustPublisher(s *session, client *kube.Client, events *ku
 	p.Live, p.Settings.Names, p.Settings.Domain = o.ca.Servers, o.ca.Settings.Names, o.access.Domain
 	p.Kubernetes, p.Event, p.Registerer, p.Log = client, events.Event, registry, s.log
 	return p
+}
+
+func (o *tendOptions) evictor(s *session, client *kube.Client, events *kube.Recorder) *deadproxy.Evictor {
+	return &deadproxy.Evictor{Selector: o.evictableProxies, Kubernetes: client, Dial: s.Dial, Event: events.Event, Log: s.log}
 }
 
 func (o *tendOptions) indexMonitor(apps applications, checks *featurecheck.Keeper) periodic.Service {

@@ -92,7 +92,7 @@ func New(settings Settings, log *slog.Logger, registerer prometheus.Registerer) 
 			Name: "shepherd_differing_points", Help: "Points on which the Active replicas of a shard differ at least. A shard without a known difference has no series.",
 		}, []string{"collection", "shard"}),
 		pending: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "shepherd_comparisons_pending", Help: "Comparisons of replicas that are due after a transfer or a recovery.",
+			Name: "shepherd_comparisons_pending", Help: "Comparisons of replicas that are due after a transfer, a recovery or a power loss.",
 		}),
 	}
 	for _, result := range []string{"equal", "different", "failed"} {
@@ -114,6 +114,8 @@ type Observation struct {
 	Stopping map[clusterapi.PeerID]bool
 	// Overdue are those of them that cannot wait any longer for their temporary replicas.
 	Overdue map[clusterapi.PeerID]bool
+	// UncleanStarts has when each peer last started after a power loss.
+	UncleanStarts map[clusterapi.PeerID]time.Time
 }
 
 // Reconcile returns the state after an observation, with the results of the jobs that have ended, and begins the next
@@ -122,6 +124,7 @@ func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State 
 	p := o.Cluster
 	s = s.withoutDoubtfulTwins(o.Copying)
 	s = s.observe(p, c.settings.Repair).endTemporaries(p, o.Stopping).giveUpTemporaries(p, o.Overdue)
+	s = s.withUncleanStarts(p, o.UncleanStarts)
 	for l := range lanes {
 		switch r := c.runs[l]; {
 		case r == nil:

@@ -44,7 +44,10 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 func (s State) observe(p topology.ClusterState, repair bool) State {
 	// Only a quorum can tell that something is gone.
 	quorum, _ := p.Quorum()
-	next := State{Temporaries: s.Temporaries, SearchReplicas: s.remainingSearchReplicas(p), Suspects: s.remainingSuspects(p)}
+	next := State{
+		Temporaries: s.Temporaries, SearchReplicas: s.remainingSearchReplicas(p),
+		Suspects: s.remainingSuspects(p), UncleanStarts: s.UncleanStarts,
+	}
 	for _, t := range s.withRecoveries(p).Transfers {
 		shard, _ := p.Shard(t.Shard.Collection, t.Shard.Shard)
 		_, received := shard.On(t.To)

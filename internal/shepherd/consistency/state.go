@@ -27,8 +27,9 @@ type State struct {
 	Temporaries []plan.Temporary `json:"temporaries,omitempty"`
 	// A tend that does not know SearchReplicas takes them for replicas that a user has added.
 	SearchReplicas plan.SearchReplicas `json:"searchReplicas,omitempty"`
-	// A tend that does not know Suspects leaves them to its walk.
-	Suspects []Suspect `json:"suspects,omitempty"`
+	// A tend that does not know Suspects and UncleanStarts leaves their shards to its walk.
+	Suspects      []Suspect      `json:"suspects,omitempty"`
+	UncleanStarts []UncleanStart `json:"uncleanStarts,omitempty"`
 }
 
 // Transfer is a replica that tend has requested or has seen being recovered.
@@ -83,7 +84,7 @@ func (s State) Resumed() State {
 }
 
 func (s State) String() string {
-	if len(s.Transfers)+len(s.Differences)+len(s.Temporaries)+len(s.SearchReplicas)+len(s.Suspects) == 0 {
+	if len(s.Transfers)+len(s.Differences)+len(s.Temporaries)+len(s.SearchReplicas)+len(s.Suspects)+len(s.UncleanStarts) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(s) // it has only texts, numbers and times
@@ -134,7 +135,7 @@ func (s State) Failed(m plan.Move) bool {
 func (s State) clone() State {
 	return State{
 		Transfers: slices.Clone(s.Transfers), Differences: slices.Clone(s.Differences), Temporaries: slices.Clone(s.Temporaries),
-		SearchReplicas: slices.Clone(s.SearchReplicas), Suspects: slices.Clone(s.Suspects),
+		SearchReplicas: slices.Clone(s.SearchReplicas), Suspects: slices.Clone(s.Suspects), UncleanStarts: slices.Clone(s.UncleanStarts),
 	}
 }
 

@@ -46,6 +46,7 @@ const (
 	PeerFenced      = "PeerFenced"
 	FenceLifted     = "FenceLifted"
 	LoneWrites      = "LoneWrites"
+	PeerLost        = "PeerLost"
 	GrowthBlocked   = "GrowthBlocked"
 	Omitted         = "Omitted"
 

@@ -94,8 +94,7 @@ func (f *Fence) read(ctx context.Context, ordinal int) error {
 	if err != nil && !kube.IsNotFound(err) {
 		return err
 	}
-	// The status of a pod on a node that does not report still says that it runs.
-	e.gone, e.ip = err != nil || pod.Starting || pod.Waiting || pod.Crashing, pod.IP
+	e.gone, e.ip = err != nil || pod.ServerEnded(), pod.IP
 	e.claim, _, err = f.options.Kubernetes.Claim(ctx, ordinal)
 	f.mu.Lock()
 	defer f.mu.Unlock()

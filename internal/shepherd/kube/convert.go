@@ -180,6 +180,8 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 	// The sidecar replaces any other text by the record on its volume, and any other time clears nothing.
 	claim.LoneWrites, _ = protocol.ParseLoneWrites(object.Annotations[protocol.AnnotationLoneWrites])
 	claim.LoneWritesCleared, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationLoneWritesCleared])
+	claim.LostPeers = protocol.ParseLostPeers(object.Annotations[protocol.AnnotationLostPeers])
+	claim.UncleanStart, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationUncleanStart]) // any other text is none
 	claim.Free, claim.Size = parseSpace(object.Annotations[protocol.AnnotationSpace])
 	var err error
 	if claim.Peer, err = peerAnnotation(object, protocol.AnnotationPeer); err != nil {

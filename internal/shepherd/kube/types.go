@@ -114,6 +114,10 @@ type Pod struct {
 	Changed time.Time
 }
 
+// ServerEnded reports whether Kubernetes shows that the server does not run. The status of a pod on a node that does not report
+// still says that it runs.
+func (p Pod) ServerEnded() bool { return p.Starting || p.Waiting || p.Crashing }
+
 // Claim has the properties of a data claim that shepherd uses.
 type Claim struct {
 	Name    string
@@ -153,6 +157,9 @@ type Claim struct {
 	// LoneWrites is what the pod has reported. An operator has cleared the spans that had ended by LoneWritesCleared.
 	LoneWrites        protocol.LoneWrites
 	LoneWritesCleared time.Time
+	// LostPeers and UncleanStart are zero without their annotations.
+	LostPeers    protocol.LostPeers
+	UncleanStart time.Time
 }
 
 // OpenLoneWrites returns the spans that no operator has cleared.

@@ -140,8 +140,10 @@ func helmRules(s Settings, namespace string) []rule {
 func roleRules(s Settings, c Cluster) []rule {
 	grants := s.Shepherd.Enabled && c.mustHold(c.Namespace)
 	grows := grants && s.Persistence.Growth.Enabled
+	evicts := s.NodeFailure.Enabled && s.Proxy.Enabled && s.Guard.Enabled
 	return []rule{
 		{"get", "", "namespaces", c.Namespace, grants},
+		{"create", "", "pods/eviction", c.Namespace, grants && evicts},
 		{"get list watch patch", "", "persistentvolumeclaims", c.Namespace, grants},
 		{"delete", "", "persistentvolumeclaims", c.Namespace, grants && s.Recovery.DeleteClaims},
 		{"update", "", "configmaps", c.Namespace, grants},

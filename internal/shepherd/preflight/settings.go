@@ -96,6 +96,7 @@ type Settings struct {
 	}
 
 	Shepherd, Guard, Proxy toggle
+	NodeFailure            toggle
 	Rebalance              struct{ ReadNodeZones bool }
 	Recovery               struct{ DeleteClaims, ReplaceLostNodes bool }
 	Metrics                struct{ ServiceMonitor, PodMonitor, PrometheusRule monitor }

@@ -24,7 +24,7 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 	}
 	*l.comparisons = l.comparer.Reconcile(ctx, *l.comparisons, consistency.Observation{
 		Cluster: p, Began: began, Copying: l.history.Copying,
-		Stopping: l.snapshot.StoppingPeers(p), Overdue: l.snapshot.OverduePeers(p),
+		Stopping: l.snapshot.StoppingPeers(p), Overdue: l.snapshot.OverduePeers(p), UncleanStarts: l.snapshot.UncleanStarts(),
 		Reader: func(id clusterapi.PeerID) compare.Reader { return l.options.Peer(l.pods[id]) },
 	})
 	l.snapshot.Comparisons = *l.comparisons

@@ -48,7 +48,7 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 	for i, decision := range decideDummies(others, dummies, w.recoveryLimits(ctx)) {
 		d := dummies[i]
 		if decision.deactivateBy != 0 {
-			w.deactivate(ctx, others, d.name, d.peer, decision.deactivateBy)
+			w.deactivateDummy(ctx, others, d, decision.deactivateBy)
 		} else {
 			w.abortTransfersFrom(ctx, others, d.name, d.peer)
 		}
@@ -129,25 +129,28 @@ func hasContent(files fs.FS, name string) bool {
 	return err == nil && info.Size() > 0
 }
 
-// deactivate gets this peer's replica marked Dead. Qdrant has no call for that, but the target of an aborted transfer
+// deactivate gets the replica on a peer marked Dead. Qdrant has no call for that, but the target of an aborted transfer
 // becomes Dead, and the consensus begins a transfer only from an Active replica. Unlike a write, that touches no other
 // shard, and works with any write consistency factor.
-func (w *watcher) deactivate(ctx context.Context, p topology.ClusterState, name plan.ShardName, own, twin clusterapi.PeerID) {
-	w.abortTransfersFrom(ctx, p, name, own)
-	member, _ := p.Member(twin)
+func (w *watcher) deactivate(ctx context.Context, p topology.ClusterState, name plan.ShardName, peer, source clusterapi.PeerID) error {
+	w.abortTransfersFrom(ctx, p, name, peer)
+	member, _ := p.Member(source)
 	client := w.options.Client(member.Pod)
-	err := client.ReplicateShard(ctx, name.Collection, name.Shard, twin, own, "wal_delta")
-	if err == nil {
-		err = client.AbortTransfer(ctx, name.Collection, name.Shard, twin, own)
+	if err := client.ReplicateShard(ctx, name.Collection, name.Shard, source, peer, clusterapi.WALDelta); err != nil {
+		return err
 	}
-	if err != nil {
-		w.options.Log.Warn("getting a damaged replica marked Dead", "shard", name.String(), "error", err.Error())
-		return
-	}
-	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", "shard", name.String())
+	return client.AbortTransfer(ctx, name.Collection, name.Shard, source, peer)
 }
 
-// abortTransfersFrom ends the transfers from a Dummy, of which its own server knows nothing.
+func (w *watcher) deactivateDummy(ctx context.Context, p topology.ClusterState, d dummy, twin clusterapi.PeerID) {
+	if err := w.deactivate(ctx, p, d.name, d.peer, twin); err != nil {
+		w.options.Log.Warn("getting a damaged replica marked Dead", "shard", d.name.String(), "error", err.Error())
+		return
+	}
+	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", "shard", d.name.String())
+}
+
+// abortTransfersFrom ends the transfers from a replica that will never send: a Dummy, or one on a lost peer.
 func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterState, name plan.ShardName, own clusterapi.PeerID) {
 	quorum, _ := p.Quorum()
 	other := slices.IndexFunc(p.Members, func(m topology.Member) bool { return m.ID != own && p.Live(m.ID) })
@@ -161,7 +164,7 @@ func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterStat
 			continue
 		}
 		if err := client.AbortTransfer(ctx, name.Collection, name.Shard, t.From, t.To); err != nil {
-			w.options.Log.Warn("aborting a transfer from a damaged replica", "shard", name.String(), "error", err.Error())
+			w.options.Log.Warn("aborting a transfer from a damaged or lost replica", "shard", name.String(), "error", err.Error())
 		}
 	}
 }
@@ -185,7 +188,7 @@ func (w *watcher) reconcileDummy(ctx context.Context, p topology.ClusterState, n
 		w.redirectTransfers(ctx, p, d, decision.redirectTo)
 	}
 	if decision.deactivateBy != 0 {
-		w.deactivate(ctx, p, d.name, d.peer, decision.deactivateBy)
+		w.deactivateDummy(ctx, p, d, decision.deactivateBy)
 	}
 }
 

@@ -64,6 +64,10 @@ type Options struct {
 	FenceAloneFor time.Duration
 	Domain        string
 	Dial          fence.Dialer
+	// NodeFailure diverts the names of lost peers, gets their replicas marked Dead, and reports a start after a power loss, by the
+	// boot id in the file BootID.
+	NodeFailure bool
+	BootID      string
 	// Listen is the address for probes and hooks, MetricsListen the address for metrics.
 	Listen        string
 	MetricsListen string

@@ -6,25 +6,28 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lostpeers"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 // watcher is a running sidecar.
 type watcher struct {
-	options  Options
-	ordinal  int
-	metrics  *metrics
-	observer *topology.Observer
-	fence    *fence.Fence
-	lone     *lone.Watch
-	record   *lone.Record
+	options   Options
+	ordinal   int
+	metrics   *metrics
+	observer  *topology.Observer
+	fence     *fence.Fence
+	lone      *lone.Watch
+	record    *lone.Record
+	lostPeers *lostpeers.Watch
 
 	// holding is a lock for the next field: the stop of the server, or nil.
 	holding chan struct{}
@@ -76,6 +79,9 @@ func Run(ctx context.Context, options Options) error {
 	if w.options.FenceAfter > 0 {
 		background.Go(func() { w.fence.Run(ctx) })
 		background.Go(func() { w.lone.Run(ctx) })
+	}
+	if w.options.NodeFailure {
+		background.Go(func() { w.followNodeFailures(ctx) })
 	}
 	background.Go(func() { w.followPreserved(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
@@ -148,6 +154,9 @@ func newWatcher(options Options) (*watcher, error) {
 	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
 	server := func() lone.Server { return o.Client(o.Pod) }
 	w.lone = lone.New(lone.Options{Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Shared: o.Shared, Log: o.Log})
+	w.lostPeers = lostpeers.New(lostpeers.Options{
+		Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial, Lookup: net.DefaultResolver.LookupHost, Shared: o.Shared, Log: o.Log,
+	})
 	if o.Certificates.Chain != "" {
 		if _, err := o.Certificates.trusted(o.Shared); err != nil {
 			return nil, err
@@ -167,6 +176,7 @@ func (o Options) withDefaults() Options {
 	if o.Space == nil {
 		o.Space = start.Space
 	}
+	o.BootID = cmp.Or(o.BootID, DefaultBootID)
 	o.Listen = cmp.Or(o.Listen, DefaultListen)
 	o.MetricsListen = cmp.Or(o.MetricsListen, DefaultMetricsListen)
 	o.MaxWait = cmp.Or(o.MaxWait, DefaultMaxWait)

@@ -103,6 +103,9 @@ func (w *watcher) serve(ctx context.Context) (*servers, error) {
 	if w.options.Audit != nil {
 		scrapes.Handle("POST "+protocol.AuditPath, w.options.Audit)
 	}
+	if w.options.NodeFailure {
+		scrapes.Handle("GET "+protocol.OpinionPath, w.lostPeers)
+	}
 	scrapes.Handle("GET /metrics", promhttp.HandlerFor(w.metrics.registry, promhttp.HandlerOpts{}))
 	endpoints := []endpoint{{address: w.options.Listen, handler: w.handler()}, {address: w.options.MetricsListen, handler: scrapes}}
 	if w.options.WALListen != "" {

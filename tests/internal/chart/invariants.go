@@ -182,6 +182,11 @@ func (f *findings) selectors(o Objects) {
 		}
 		for _, selector := range append(scheduling(*w.pod), w.selector) {
 			f.podSelector(o, w.object, selector)
+			// tend must outlive the node of a proxy to evict it.
+			avoidsProxies := selector != w.selector && w.meta.Labels["app"] == "qdrant-shepherd" && selector.MatchLabels["app"] == "qdrant-proxy"
+			if avoidsProxies {
+				continue
+			}
 			if match, err := metav1.LabelSelectorAsSelector(selector); err == nil && !match.Matches(labels.Set(w.meta.Labels)) {
 				f.addf(w.object, "its selector %s does not match its own pods", match)
 			}

@@ -235,6 +235,13 @@ func (c *Cluster) Signal(ctx context.Context, namespace, pod, container, signal 
 	return nil
 }
 
+// KillSandbox makes the kubelet give a pod a new sandbox, as after a crash of the runtime. The pod keeps its volumes.
+func (c *Cluster) KillSandbox(ctx context.Context, pod corev1.Pod) error {
+	const script = `ctr --namespace=k8s.io containers ls --quiet "$1" | xargs -n 1 ctr --namespace=k8s.io tasks kill --signal KILL`
+	filter := fmt.Sprintf(`labels."io.kubernetes.pod.uid"==%s,labels."io.cri-containerd.kind"==sandbox`, pod.UID)
+	return c.OnNode(ctx, pod.Spec.NodeName, "sh", "-ec", script, "-", filter)
+}
+
 func containerID(pod *corev1.Pod, container string) string {
 	// A sidecar is an init container.
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {

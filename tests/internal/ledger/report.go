@@ -35,6 +35,8 @@ type StreamFigures struct {
 	// Outage is the number of failed requests, divided by their rate. A refusal of N seconds counts as N, and a hang as
 	// N - 5, because the requests of its last five seconds are answered.
 	Outage time.Duration
+	// Slow is the same for the requests that failed, or took over a second.
+	Slow time.Duration
 }
 
 // Report contains the figures of a ledger.
@@ -85,11 +87,15 @@ func (l *Ledger) StreamBetween(from, to time.Time) (writes, searches StreamFigur
 
 func streamFigures(requests []request, rate float64, from, to time.Time) StreamFigures {
 	var f StreamFigures
+	slow := 0
 	for _, r := range requests {
 		if r.due.Before(from) || r.due.After(to) {
 			continue
 		}
 		f.Longest = max(f.Longest, r.took)
+		if r.failed || r.took > time.Second {
+			slow++
+		}
 		if r.failed {
 			f.Failed++
 		} else {
@@ -97,6 +103,7 @@ func streamFigures(requests []request, rate float64, from, to time.Time) StreamF
 		}
 	}
 	f.Outage = timeOf(f.Failed, rate)
+	f.Slow = timeOf(slow, rate)
 	return f
 }
 

@@ -1864,8 +1864,8 @@ spec:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNeedsAttention.md
           summary: Shepherd needs a decision ({{ $labels.reason }})
         expr: max by (namespace, job, reason) (shepherd_blocked{namespace="qdrant-test",
-          job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="PeerFull",
-          reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+          job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites",
+          reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
         labels:
           severity: warning
@@ -1955,12 +1955,25 @@ spec:
           runbook: /shepherd status shows whether the fence lasts. Check the network between
             the nodes, and the network policies.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPeerFenced.md
-          summary: '{{ $labels.pod }} was cut off from its peers'
-        expr: time() - max by (namespace, job, pod) (shepherd_last_fenced_timestamp_seconds{namespace="qdrant-test",
+          summary: '{{ $labels.pod }} was cut off from its peers ({{ $labels.reason }})'
+        expr: time() - max by (namespace, job, pod, reason) (shepherd_last_fenced_timestamp_seconds{namespace="qdrant-test",
           job="q-shepherd"}) < 900
         for: 1m
         labels:
           severity: warning
+      - alert: ShepherdLoneWrites
+        annotations:
+          description: Its server was cut off from its peers, and could acknowledge writes
+            that only one replica took.
+          runbook: /shepherd status names the collections and the time. Make the points
+            of that time equal to their source, and replay nothing.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdLoneWrites.md
+          summary: '{{ $labels.pod }} may have lost acknowledged writes'
+        expr: max by (namespace, job, pod) (shepherd_lone_write_spans{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
       - alert: ShepherdPeersWithoutPod
         annotations:
           description: For 15 minutes, {{ $value }} members of the cluster have had no
@@ -3608,6 +3621,7 @@ spec:
             - {name: SHEPHERD_AUDIT_DIRECTORY, value: /qdrant/storage/audit}
             - {name: SHEPHERD_AUDIT_SHIP, value: "false"}
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
+            - {name: SHEPHERD_FENCE_ALONE_FOR, value: 19s}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
             - {name: shepherd, containerPort: 6338, protocol: TCP}

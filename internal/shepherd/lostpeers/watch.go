@@ -1,0 +1,141 @@
+package lostpeers
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/hosts"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
+)
+
+// Options configure a Watch.
+type Options struct {
+	// Ordinal is that of the sidecar's own pod. POD.Domain is the host name of a pod.
+	Names   kube.Names
+	Ordinal int
+	Domain  string
+	Dial    silence.Dialer
+	Lookup  func(ctx context.Context, host string) ([]string, error)
+	// Shared is the directory of the server's hosts file.
+	Shared string
+	Log    *slog.Logger
+}
+
+// Watch probes the pods of the peers, and diverts the names of those that are lost.
+type Watch struct {
+	options Options
+	// requests are goroutines, so that none waits for another one.
+	requests sync.WaitGroup
+	// changed gets a value when a peer is lost or back.
+	changed chan struct{}
+	// clean is true once the hosts file has no diversion, and problem is the last error of writing it. Only divert uses them.
+	clean   bool
+	problem string
+
+	mu sync.Mutex
+	// peers are the other members, by their ordinals.
+	peers map[int]*peer
+}
+
+// New returns a Watch that knows no peer yet.
+func New(options Options) *Watch {
+	return &Watch{options: options, changed: make(chan struct{}, 1), peers: map[int]*peer{}}
+}
+
+func (w *Watch) host(ordinal int) string {
+	return w.options.Names.Pod(ordinal) + "." + w.options.Domain
+}
+
+// SetPeers takes the members of the cluster from an answer of the server. With a member that is no pod of the StatefulSet, no
+// majority can be counted.
+func (w *Watch) SetPeers(members []clusterapi.Peer) {
+	ordinals := map[int]bool{}
+	for _, member := range members {
+		ordinals[w.options.Names.OrdinalAt(member.URI)] = true
+	}
+	delete(ordinals, w.options.Ordinal)
+	if ordinals[-1] {
+		clear(ordinals)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.DeleteFunc(w.peers, func(ordinal int, _ *peer) bool { return !ordinals[ordinal] })
+	for ordinal := range ordinals {
+		if w.peers[ordinal] == nil {
+			w.peers[ordinal] = &peer{host: w.host(ordinal)}
+		}
+	}
+}
+
+// Lost describes a lost peer.
+type Lost struct {
+	Ordinal int
+	Since   time.Time
+	// IPs are the addresses that are silent. Its pod may have been replaced by one with another address.
+	IPs []string
+	// Agreed is true if a majority still finds it silent.
+	Agreed bool
+}
+
+// Lost returns the lost peers, in order of their ordinals.
+func (w *Watch) Lost() (lost []Lost) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, ordinal := range slices.Sorted(maps.Keys(w.peers)) {
+		if p := w.peers[ordinal]; !p.lost.IsZero() {
+			lost = append(lost, Lost{Ordinal: ordinal, Since: p.lost, IPs: p.ips, Agreed: agreed(p, w.peers, time.Now())})
+		}
+	}
+	return lost
+}
+
+// Run probes until the context ends. The start script ends the diversions that it leaves.
+func (w *Watch) Run(ctx context.Context) {
+	w.requests.Go(func() { rounds.Repeat(ctx, hosts.RenewEvery, w.changed, w.divert) })
+	rounds.Repeat(ctx, silence.Every, nil, w.round)
+	w.requests.Wait()
+}
+
+// update changes what is known, and judges all peers anew.
+func (w *Watch) update(change func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change()
+	now := time.Now()
+	for ordinal, p := range w.peers {
+		before := p.lost
+		p.lost = lostSince(p, w.peers, now)
+		switch pod := w.options.Names.Pod(ordinal); {
+		case p.lost.Equal(before):
+			continue
+		case before.IsZero():
+			w.options.Log.Warn("a peer is lost, so new connections to it fail at once", "peer", pod)
+		default:
+			w.options.Log.Info("a lost peer answers again", "peer", pod, "after", now.Sub(before).Round(time.Second).String())
+		}
+		rounds.Wake(w.changed)
+	}
+}
+
+func (w *Watch) divert(context.Context) {
+	var names []string
+	for _, lost := range w.Lost() {
+		names = append(names, w.host(lost.Ordinal))
+	}
+	if len(names) == 0 && w.clean {
+		return
+	}
+	err := hosts.Divert(w.options.Shared, names)
+	w.clean = len(names) == 0 && err == nil
+	if err != nil && err.Error() != w.problem {
+		w.problem = err.Error()
+		w.options.Log.Error("diverting the names of lost peers", "error", w.problem)
+	}
+}

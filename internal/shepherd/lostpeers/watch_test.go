@@ -1,0 +1,195 @@
+package lostpeers
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/hosts"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+)
+
+// faults are those of a simulated release. All fields have ordinals.
+type faults struct {
+	dead, noSidecar, earlierRelease, starved, sidecarPortBlocked, moved []int
+	// cut has the two ends of a link.
+	cut   []int
+	noDNS bool
+}
+
+type release struct {
+	t       *testing.T
+	watches []*Watch
+	mu      sync.Mutex
+	faults
+}
+
+func (r *release) now() faults {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.faults
+}
+
+func (f faults) ip(ordinal int) string {
+	if slices.Contains(f.moved, ordinal) {
+		return fmt.Sprint("10.0.1.", ordinal)
+	}
+	return fmt.Sprint("10.0.0.", ordinal)
+}
+
+func (r *release) lookup(_ context.Context, host string) ([]string, error) {
+	var ordinal int
+	if _, err := fmt.Sscanf(host, "q-%d.h", &ordinal); err != nil || r.now().noDNS {
+		return nil, errors.New("no such host")
+	}
+	return []string{r.now().ip(ordinal)}, nil
+}
+
+func (f faults) drops(from, to int, ip, port string) bool {
+	dead := slices.Contains(f.dead, from) || slices.Contains(f.dead, to)
+	cut := slices.Contains(f.cut, from) && slices.Contains(f.cut, to)
+	blocked := port == sidecarPort && slices.Contains(f.sidecarPortBlocked, to)
+	return dead || cut || blocked || ip != f.ip(to)
+}
+
+func (r *release) dial(ctx context.Context, from int, address string) (net.Conn, error) {
+	ip, port, _ := net.SplitHostPort(address)
+	to := int(net.ParseIP(ip).To4()[3])
+	switch f := r.now(); {
+	case slices.Contains(f.starved, from):
+		<-time.After(3 * time.Second)
+		return nil, context.DeadlineExceeded
+	case f.drops(from, to, ip, port):
+		<-ctx.Done()
+		return nil, ctx.Err()
+	case port == sidecarPort && slices.Contains(f.noSidecar, to):
+		return nil, syscall.ECONNREFUSED
+	}
+	near, far := net.Pipe()
+	go r.serve(far, to)
+	return near, nil
+}
+
+func (r *release) serve(connection net.Conn, ordinal int) {
+	defer func() { _ = connection.Close() }()
+	request, err := http.ReadRequest(bufio.NewReader(connection))
+	if err != nil {
+		return // it was a probe
+	}
+	var handler http.Handler = r.watches[ordinal]
+	if slices.Contains(r.now().earlierRelease, ordinal) {
+		handler = http.NotFoundHandler()
+	}
+	response := httptest.NewRecorder()
+	handler.ServeHTTP(response, request)
+	_ = response.Result().Write(connection) //nolint:bodyclose // it is a buffer
+}
+
+// after returns what the hosts file of pod 0 diverts after so long with the faults.
+func (r *release) after(d time.Duration, f faults) (diverted []string) {
+	r.mu.Lock()
+	r.faults = f
+	r.mu.Unlock()
+	<-time.After(d)
+	synctest.Wait()
+	text, err := os.ReadFile(filepath.Join(r.watches[0].options.Shared, hosts.File))
+	require.NoError(r.t, err)
+	for line := range strings.Lines(string(text)) {
+		if name, is := strings.CutPrefix(line, " 224.0.0.0 "); is {
+			diverted = append(diverted, strings.TrimSpace(name))
+		}
+	}
+	return diverted
+}
+
+func withRelease(t *testing.T, name string, pods int, scene func(*testing.T, *release)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			r := &release{t: t}
+			var members []clusterapi.Peer
+			var names []string
+			for ordinal := range pods {
+				names = append(names, fmt.Sprintf("q-%d.h", ordinal))
+				members = append(members, clusterapi.Peer{URI: "http://" + names[ordinal] + ":6335/"})
+				r.watches = append(r.watches, New(Options{
+					Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "h", Lookup: r.lookup, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+					Dial: func(ctx context.Context, _, address string) (net.Conn, error) { return r.dial(ctx, ordinal, address) },
+				}))
+			}
+			var running sync.WaitGroup
+			t.Cleanup(running.Wait)
+			for _, w := range r.watches {
+				require.NoError(t, hosts.Prepare(w.options.Shared, nil, names))
+				w.SetPeers(members)
+				running.Go(func() { w.Run(t.Context()) })
+			}
+			require.Empty(t, r.after(5100*time.Millisecond, faults{}))
+			scene(t, r)
+		})
+	})
+}
+
+func TestWhatIsDiverted(t *testing.T) {
+	t.Parallel()
+	last := []int{2}
+	for name, c := range map[string]struct {
+		pods int
+		faults
+		want []string
+	}{
+		"a dead node":                     {3, faults{dead: last}, []string{"q-2.h"}},
+		"also without DNS":                {3, faults{dead: last, noDNS: true}, []string{"q-2.h"}},
+		"one of five":                     {5, faults{dead: last}, []string{"q-2.h"}},
+		"two of five":                     {5, faults{dead: []int{2, 3}}, []string{"q-2.h", "q-3.h"}},
+		"one of two":                      {2, faults{dead: []int{1}}, nil},
+		"two of four":                     {4, faults{dead: []int{2, 3}}, nil},
+		"the own pod is cut off":          {3, faults{dead: []int{0}}, nil},
+		"one link":                        {3, faults{cut: []int{0, 2}}, nil},
+		"a killed sidecar":                {3, faults{noSidecar: last}, nil},
+		"a policy closes a sidecar":       {3, faults{sidecarPortBlocked: last}, nil},
+		"no DNS":                          {3, faults{noDNS: true}, nil},
+		"two starved sidecars":            {3, faults{starved: []int{0, 1}}, nil},
+		"the witness has no sidecar":      {3, faults{dead: last, noSidecar: []int{1}}, nil},
+		"the witness is of an older kind": {3, faults{dead: last, earlierRelease: []int{1}}, nil},
+	} {
+		withRelease(t, name, c.pods, func(t *testing.T, r *release) {
+			assert.Empty(t, r.after(2400*time.Millisecond, c.faults))
+			assert.Equal(t, c.want, r.after(600*time.Millisecond, c.faults))
+			assert.Equal(t, c.want, r.after(time.Minute, c.faults))
+			assert.Empty(t, r.after(300*time.Millisecond, faults{}), "the first answer ends it")
+		})
+	}
+}
+
+func TestALostPeerReturns(t *testing.T) {
+	t.Parallel()
+	dead := faults{dead: []int{2}}
+	withRelease(t, "at a new address, before its sidecar runs", 3, func(t *testing.T, r *release) {
+		assert.NotEmpty(t, r.after(time.Minute, dead))
+		assert.Empty(t, r.after(500*time.Millisecond, faults{moved: []int{2}, noSidecar: []int{2}}))
+	})
+	withRelease(t, "only to the other peer", 3, func(t *testing.T, r *release) {
+		assert.NotEmpty(t, r.after(time.Minute, dead))
+		assert.True(t, r.watches[0].Lost()[0].Agreed)
+		assert.NotEmpty(t, r.after(time.Second, faults{cut: []int{0, 2}}))
+		assert.False(t, r.watches[0].Lost()[0].Agreed, "so its replicas stay as they are")
+	})
+}
