@@ -285,6 +285,8 @@ const (
 // there is a graph: the server searches segments below the indexing threshold by comparing all vectors. Info shows
 // how many vectors are indexed. AwaitIndexed returns an error if an optimizer failed, or if optimizations wait for
 // the next write (Grey), which can happen after a restart of the server.
+//
+// A peer reports only one replica of each shard, so others may still be optimizing.
 func (c *Collection[T]) AwaitIndexed(ctx context.Context) (Info, error) {
 	act := "waiting for the index of collection " + c.name
 	last, looks := qdrant.CollectionStatus_UnknownCollectionStatus, 0
@@ -319,7 +321,9 @@ func (c *Collection[T]) AwaitIndexed(ctx context.Context) (Info, error) {
 // replicas with the cluster API.
 //
 // Any change but one of the metadata cancels a running optimization, and Qdrant 1.19.0 then brings back the points that
-// were deleted since it began. So do DropVector and AddVectors. After deletes, call AwaitIndexed first.
+// were deleted since it began. So do DropVector and AddVectors. After deletes, stop them and wait for the
+// optimizers first. AwaitIndexed is enough for one replica. With more, run `shepherd await-optimizers`, because a peer
+// reports only one replica of each shard.
 func (c *Collection[T]) Alter(ctx context.Context, settings ...Setting) error {
 	act := "altering collection " + c.name
 	wanted, err := gather(settings)

@@ -8,7 +8,8 @@ type ReadConsistency int
 
 // What a read can ask for instead of a number.
 const (
-	// ReadMajority queries all replicas and returns the points that the majority of them has.
+	// ReadMajority queries all replicas and returns the points that the majority of them has. It needs an answer of
+	// every replica, so it fails while a pod restarts; ReadQuorum does not.
 	ReadMajority ReadConsistency = -1 - iota
 	// ReadQuorum queries a majority of the replicas and returns the points that all of these have.
 	ReadQuorum

@@ -80,7 +80,7 @@ func ExampleConfig() {
 		Target:         "dns:///q-qdrant-clients:6334",
 		TLS:            &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{own}, ServerName: "qdrant.example.org"},
 		TracerProvider: otel.GetTracerProvider(),
-		Consistency:    vector.ReadMajority,
+		Consistency:    vector.ReadQuorum,
 	})
 	check(err)
 	defer db.Close()

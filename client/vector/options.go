@@ -136,6 +136,9 @@ func Limit(n int) Option {
 }
 
 // Offset is the number of hits to skip. The server still has to find them.
+//
+// Each page is a search of its own, so pages can overlap. To keep them apart, give all pages one EF, of at least the last
+// offset plus the limit, and a context of WithAffinity with one token.
 func Offset(n int) Option {
 	return optionNumber("Offset", inSearch, n, 0, func(o *queryOptions, n *uint64) { o.offset = n })
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -68,8 +69,8 @@ func compareVector(v codec.VectorField, dense map[string]*qdrant.VectorParams, s
 	if there.GetDistance() != v.Distance {
 		add("distance %s instead of %s", there.GetDistance(), v.Distance)
 	}
-	if v.Datatype != qdrant.Datatype_Default && there.GetDatatype() != v.Datatype {
-		add("datatype %s instead of %s", there.GetDatatype(), v.Datatype)
+	if v.Datatype != qdrant.Datatype_Default && vectorconfig.Datatype(there) != v.Datatype {
+		add("datatype %s instead of %s", vectorconfig.Datatype(there), v.Datatype)
 	}
 	return differences
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 )
 
+const defaultDatatype = "float32"
+
 // The server reports a setting only if a request has set it, and only in that spelling. This file adds the values that
 // are in effect, so that a declaration of a default or of a synonym is no difference. Some defaults follow another
 // setting; they follow its declared value, which it is about to have.
@@ -30,7 +32,7 @@ func effective(have, want object) map[string]any {
 	graph := overlayObject(have.Child("hnsw_config"), want.Child("hnsw_config"))
 	threshold := overlayObject(have.Child(requestedOptimizers), want.Child(requestedOptimizers))["memmap_threshold"]
 	all["vectors"] = eachVector(have, want, "vectors", func(had, wanted object) map[string]any {
-		vector := withDefaults(had, object{"datatype": "float32"})
+		vector := withDefaults(had, object{"datatype": defaultDatatype})
 		vector["hnsw_config"] = effectiveGraph(overlayObject(graph, had.Child("hnsw_config")), wanted.Child("hnsw_config"))
 		vector["quantization_config"] = effectiveQuantization(had, wanted)
 		placedBySize := Number(threshold) > 0 && had["on_disk"] == nil && had["memory"] == nil
@@ -40,7 +42,7 @@ func effective(have, want object) map[string]any {
 		return withPlacement(vector, wanted, "cached")
 	})
 	all["sparse_vectors"] = eachVector(have, want, "sparse_vectors", func(had, wanted object) map[string]any {
-		index := withDefaults(had.Child("index"), object{"datatype": "float32"})
+		index := withDefaults(had.Child("index"), object{"datatype": defaultDatatype})
 		vector := withDefaults(had, object{"modifier": "none"})
 		vector["index"] = withPlacement(index, wanted.Child("index"), "pinned")
 		return vector

@@ -50,7 +50,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
-	f.BoolVar(&c.exact, "exact", false, "stop before a point that the copy would round, and refuse a FROM that does not show all its points yet")
+	f.BoolVar(&c.exact, "exact", false, "stop before a point that the copy would change, and refuse a FROM that does not show all its points yet")
 	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages")
 }
 

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,15 +34,18 @@ func (c *copying) checkExactSource(s *settings, source *origin) error {
 	return nil
 }
 
-// checkExactDestination refuses a collection whose datatypes would round the source's vectors.
+// checkExactDestination refuses a collection whose datatypes or distances would change the source's vectors.
 func checkExactDestination(source, destination *qdrant.CollectionInfo) error {
 	stored := vectorconfig.Dense(destination)
 	for name, params := range vectorconfig.Dense(source) {
-		from := cmp.Or(params.GetDatatype(), qdrant.Datatype_Float32)
-		to := cmp.Or(stored[name].GetDatatype(), qdrant.Datatype_Float32)
+		from, to := vectorconfig.Datatype(params), vectorconfig.Datatype(stored[name])
 		if to != from && to != qdrant.Datatype_Float32 {
 			return fmt.Errorf("nothing is copied: the destination would round the vector %q from %s to %s; %s",
 				name, strings.ToLower(from.String()), strings.ToLower(to.String()), inexactAdvice)
+		}
+		if normalizes(stored[name]) && !normalizes(params) {
+			return fmt.Errorf("nothing is copied: the destination has the distance Cosine, and would scale the vector %q to the length 1; %s",
+				name, inexactAdvice)
 		}
 	}
 	return nil

@@ -103,3 +103,19 @@ func TestWhichDestinationsAnExactCopyRefuses(t *testing.T) {
 		assert.Equal(t, c.refused, err != nil, "%v to %v", c.from, c.to)
 	}
 }
+
+func TestWhichDistancesAnExactCopyRefuses(t *testing.T) {
+	t.Parallel()
+	of := func(distance qdrant.Distance, datatype qdrant.Datatype) *qdrant.CollectionInfo {
+		vectors := qdrant.NewVectorsConfig(&qdrant.VectorParams{Size: 1, Distance: distance, Datatype: &datatype})
+		return &qdrant.CollectionInfo{Config: &qdrant.CollectionConfig{Params: &qdrant.CollectionParams{VectorsConfig: vectors}}}
+	}
+	dot, cosine := of(qdrant.Distance_Dot, qdrant.Datatype_Default), of(qdrant.Distance_Cosine, qdrant.Datatype_Default)
+	dotOfBytes, cosineOfBytes := of(qdrant.Distance_Dot, qdrant.Datatype_Uint8), of(qdrant.Distance_Cosine, qdrant.Datatype_Uint8)
+	assert.ErrorContains(t, checkExactDestination(dot, cosine), "Cosine")
+	assert.ErrorContains(t, checkExactDestination(cosineOfBytes, cosine), "Cosine")
+	assert.NoError(t, checkExactDestination(cosine, cosine))
+	assert.NoError(t, checkExactDestination(cosine, dot))
+	assert.NoError(t, checkExactDestination(dotOfBytes, cosineOfBytes))
+	assert.NoError(t, checkExactDestination(dot, of(qdrant.Distance_Euclid, qdrant.Datatype_Default)))
+}

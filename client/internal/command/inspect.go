@@ -31,6 +31,7 @@ func inspectCommand(p Process) *cobra.Command {
 		"problems. The estimate assumes that every point has all vectors and that all of them are indexed.\n\n" +
 		"Parts are cold (read from disk when they are needed), cached (loaded at the start, and evicted if memory is short) or pinned\n" +
 		"(never evicted). Cold parts do not count, except the vectors that each search reads: those need room in the page cache.\n\n" +
+		"A peer reports only one replica of each shard, so green does not mean that all are idle: shepherd await-optimizers asks each.\n\n" +
 		"Without COLLECTION it lists all collections, one per line. The command changes nothing."
 	return cmd
 }
@@ -186,7 +187,7 @@ func vectorText(v *qdrant.VectorParams, config *qdrant.CollectionConfig) string 
 	if v.GetMultivectorConfig() != nil {
 		text += ", multi-vectors"
 	}
-	if d := v.GetDatatype(); d != qdrant.Datatype_Default && d != qdrant.Datatype_Float32 {
+	if d := vectorconfig.Datatype(v); d != vectorconfig.DefaultDatatype {
 		text += ", " + strings.ToLower(d.String())
 	}
 	text += ", " + wordOf(placement.Of(v))
@@ -218,11 +219,7 @@ func (i inspection) write(out io.Writer) error {
 	if len(i.Aliases) > 0 {
 		line("aliases", "%s", strings.Join(i.Aliases, ", "))
 	}
-	if i.Optimizer == "ok" {
-		line("status", "%s", i.Status)
-	} else {
-		line("status", "%s: %s", i.Status, i.Optimizer)
-	}
+	line("status", "%s", i.statusText())
 	line("points", "%s", count(int64(i.Points)))
 	line("indexed", "%s vectors (%.0f %%)", count(int64(i.Indexed)), 100*i.Share)
 	line("segments", "%d", i.Segments)
@@ -262,6 +259,18 @@ func (i inspection) write(out io.Writer) error {
 		line("WARNING", "%s", warning)
 	}
 	return w.Flush()
+}
+
+func (i inspection) statusText() string {
+	text := i.Status
+	if i.Optimizer != "ok" {
+		text += ": " + i.Optimizer
+	}
+	replicated := slices.ContainsFunc(i.Shards, func(s vector.ShardStatus) bool { return len(s.Replicas) > 1 })
+	if replicated || i.Replication > 1 {
+		text += " (a peer reports only one replica of each shard)"
+	}
+	return text
 }
 
 // writeList shows a line for each collection.

@@ -44,6 +44,13 @@ func TestWarnings(t *testing.T) {
 		"empty": {func(i *qdrant.CollectionInfo) {
 			i.IndexedVectorsCount, i.PointsCount = qdrant.PtrOf(uint64(0)), qdrant.PtrOf(uint64(0))
 		}, whole, nil},
+		"a payload index without points": {func(i *qdrant.CollectionInfo) {
+			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"yaer": {}, "year": {Points: qdrant.PtrOf(uint64(1))}}
+		}, whole, []string{"the payload index of yaer has no points: none has that field, or its values are of another type"}},
+		"a payload index of an empty collection": {func(i *qdrant.CollectionInfo) {
+			i.IndexedVectorsCount, i.PointsCount = qdrant.PtrOf(uint64(0)), qdrant.PtrOf(uint64(0))
+			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"year": {}}
+		}, whole, nil},
 		"no threads": {func(i *qdrant.CollectionInfo) {
 			i.Config.OptimizerConfig.MaxOptimizationThreads = qdrant.NewMaxOptimizationThreads(0)
 		}, whole, []string{"indexing is switched off: max_optimization_threads is 0"}},

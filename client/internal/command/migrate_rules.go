@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -146,7 +145,7 @@ func vectorLayout(info *qdrant.CollectionInfo) string {
 		if params.GetMultivectorConfig() != nil {
 			kind = "multi-vector"
 		}
-		datatype := cmp.Or(params.GetDatatype(), qdrant.Datatype_Float32)
+		datatype := vectorconfig.Datatype(params)
 		parts = append(parts, fmt.Sprintf("the %s %q of %s as %s", kind, name, spaceOf(params), strings.ToLower(datatype.String())))
 	}
 	for name, params := range vectorconfig.Sparse(info) {

@@ -61,7 +61,8 @@ func (q *query) define(f *commandline.Set) {
 	f.BoolVar(&q.count, "count", false, "print the number of points that match --filter and --id")
 	f.BoolVar(&q.noBM25, "no-bm25", false, "search --text only by its dense vector")
 	f.IntVar(&q.limit, "limit", 10, "number of hits")
-	f.IntVar(&q.offset, "offset", 0, "number of hits to skip")
+	f.IntVar(&q.offset, "offset", 0, "number of hits to skip; pages stay apart only with one --ef of at least the last offset "+
+		"plus the limit, and with an affinity: send all to the address of one server")
 	f.StringVar(&q.profile, "profile", "", "deprecated: development means --ef 256, and production --ef 512")
 	f.From("QDRANT_PROFILE", "profile")
 	f.IntVar(&q.ef, "ef", 0, "number of candidates of the search (hnsw_ef); 0 means that of vector tune --save, or 128")

@@ -35,11 +35,25 @@ func warnings(info *qdrant.CollectionInfo, status vector.CollectionStatus) (list
 	if deferred := info.GetUpdateQueue().GetDeferredPoints(); deferred > 0 {
 		warn("%s points are not found by searches until they are indexed (prevent_unoptimized)", count(int64(deferred)))
 	}
+	for _, field := range emptyIndexes(info) {
+		warn("the payload index of %s has no points: none has that field, or its values are of another type", field)
+	}
 	list = append(list, replicaWarnings(info, status)...)
 	for _, w := range info.GetWarnings() {
 		warn("the server says: %s", w.GetMessage())
 	}
 	return list
+}
+
+// emptyIndexes returns the fields of the payload indexes without points, in a collection that has some.
+func emptyIndexes(info *qdrant.CollectionInfo) (fields []string) {
+	for field, index := range info.GetPayloadSchema() {
+		if info.GetPointsCount() > 0 && index.GetPoints() == 0 {
+			fields = append(fields, field)
+		}
+	}
+	slices.Sort(fields)
+	return fields
 }
 
 // indexingOff returns the setting that switches indexing off, or "" if indexing is on.
