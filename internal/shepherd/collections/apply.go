@@ -194,7 +194,7 @@ func send(ctx context.Context, peers clusterclient.Peers, name string, c change)
 		return peers.First().CreateIndex(ctx, name, c.field, c.body)
 	}
 	if c.recreatesOptimizers {
-		if err := checkNotOptimizing(ctx, peers, name); err != nil {
+		if err := CheckNotOptimizing(ctx, peers, name); err != nil {
 			return fmt.Errorf("%w: %w", ErrBusy, err)
 		}
 	}
@@ -202,17 +202,4 @@ func send(ctx context.Context, peers clusterclient.Peers, name string, c change)
 		return peers.First().CreateVector(ctx, name, c.vector, c.body)
 	}
 	return peers.First().UpdateCollection(ctx, name, c.body)
-}
-
-func checkNotOptimizing(ctx context.Context, peers clusterclient.Peers, name string) error {
-	return peers.EachSettledReplica(ctx, name, func(peer *clusterapi.Client, shard clusterapi.ShardID) error {
-		status, err := peer.ReplicaStatus(ctx, name, shard)
-		if err != nil {
-			return err
-		}
-		if status.Optimizing() {
-			return fmt.Errorf("shard %d is optimizing", shard)
-		}
-		return nil
-	})
 }

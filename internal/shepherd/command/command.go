@@ -74,6 +74,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("plan", "Show which shards scaling would move, or what blocks it", none, &planOptions{}),
 		withFeatures(cmd("check", "Check that the peers form one working cluster and require the API key", none, &checkOptions{})),
 		cmd("compare [COLLECTION[/SHARD]]", "Compare the ids, payloads and vectors of all replicas; exit 1 if they differ", optional, &compareOptions{}),
+		cmd("await-optimizers COLLECTION", "Wait until no replica of a collection is optimizing", one, &awaitOptimizersOptions{}),
 		cmd("audit", "Search the audit logs of all peers", none, &auditOptions{}),
 		cmd("telemetry", "Print the telemetry of each pod's server as JSON", none, &telemetryOptions{}),
 		cmd("bundle [FILE]", "Write objects, logs and status to a zip archive, without keys (uses your kubeconfig)", optional, &bundleOptions{}))

@@ -307,3 +307,25 @@ func TestApplyWaitsForTheOptimizers(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(s.run(t, values, "apply"), "shard 0 is optimizing"))
 	assert.Len(t, s.Changes("^PATCH"), 1)
 }
+
+func TestAwaitOptimizers(t *testing.T) {
+	t.Parallel()
+	s := newStubbed(t)
+	s.Aliases["live"] = "c"
+	replica := s.Collections["c"].Replica(1)
+	replica.Status = "yellow"
+	assert.Regexp(t, "not within --timeout 0s.*shard 0 is optimizing", s.run(t, "", "await-optimizers live --timeout 0"))
+	assert.Contains(t, s.run(t, "", "await-optimizers missing"), "there is no collection missing")
+
+	passes := 0
+	s.On("^GET /collections ", func() {
+		passes++
+		if passes == 3 {
+			replica.Status = "green"
+		}
+	})
+	out := s.run(t, "", "await-optimizers live")
+	assert.Equal(t, 1, strings.Count(out, "shard 0 is optimizing"))
+	assert.Contains(t, out, "No replica of live is optimizing.")
+	assert.Empty(t, s.Changes(""))
+}

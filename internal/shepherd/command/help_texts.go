@@ -65,6 +65,12 @@ load the new one within a week. After a stolen key, use --now.`,
 		`  kubectl shepherd certificates rotate
   kubectl shepherd certificates rotate --authority`,
 	},
+	"await-optimizers": {
+		`Run this before you change a collection's settings, and stop its deletes first: a change during an optimization
+brings deleted points back. It asks every replica, whereas the status green speaks for one of each shard. It exits
+with 1 unless all peers answer, all replicas are Active, and each is green, grey or without optimizers.`,
+		`  kubectl shepherd await-optimizers docs`,
+	},
 	"apply": {
 		`Creates the collections, indexes and aliases of a values file, and updates the settings that can change. It
 deletes no collection. In a release, tend does this by itself.`,
