@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,8 +19,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/manual"
 )
 
@@ -98,6 +103,15 @@ func (s *lossyService) loseProxy(t *testing.T) {
 		unix.SockFilter{Code: ret}, unix.SockFilter{Code: ret, K: 1 << 30})
 	for _, connection := range s.connections() {
 		filter(t, connection, unix.SockFilter{Code: ret})
+	}
+}
+
+// loseNode drops all packets.
+func (s *lossyService) loseNode(t *testing.T) {
+	drop := unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}
+	filter(t, s.listener, drop)
+	for _, connection := range s.connections() {
+		filter(t, connection, drop)
 	}
 }
 
@@ -186,4 +200,36 @@ func TestIdleClientsOfThePageKeepTheirConnections(t *testing.T) {
 			})
 		}
 	}
+}
+
+// TestSnapshotsPassALostFirstPod: on a connection that was open before, the request would wait for an hour.
+func TestSnapshotsPassALostFirstPod(t *testing.T) {
+	t.Parallel()
+	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true, APIKey: key}).Servers[0]
+	resttest.OK(t, key, "PUT", server.URL()+"/collections/c", "{}")
+	direct := profile.AddressesOf(server)
+	rest, grpc := startLossyService(t, direct.REST), startLossyService(t, direct.GRPC)
+	firstPod := profile.Addresses{REST: rest.listener.Addr().String(), GRPC: grpc.listener.Addr().String()}
+	objects := chart.Render(t, "proxy: {enabled: true, spreadRequests: true}")
+	n := startRendered(t, t.TempDir(), objects, firstPod, direct)
+	db, err := workload.Connect(n.GRPC, key, nil)
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = db.Close() })
+	client := &http.Client{Transport: &http.Transport{}} // one connection, and so one worker of nginx
+	t.Cleanup(client.CloseIdleConnections)
+	list := func() {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		answer, err := resttest.Send(ctx, client, key, http.MethodGet, "http://"+n.REST+"/collections/c/snapshots", nil)
+		require.NoError(t, err)
+		assert.Equal(t, http.StatusOK, answer.StatusCode)
+		_, err = db.ListSnapshots(ctx, "c")
+		require.NoError(t, err)
+	}
+	list()
+	require.NotEmpty(t, rest.connections())
+	require.NotEmpty(t, grpc.connections())
+	rest.loseNode(t)
+	grpc.loseNode(t)
+	list()
 }

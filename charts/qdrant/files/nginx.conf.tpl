@@ -169,8 +169,10 @@ http {
     {{- range $api, $port := dict "rest" 6333 "grpc" 6334 }}
     upstream {{ $api }}-snapshots {
         server {{ include "qdrant.proxy.snapshots" $ }}:{{ $port }} max_fails=0;
+        {{- range until 3 }}
         server {{ $upstream }}:{{ $port }} max_fails=0 backup;
-        server {{ $upstream }}:{{ $port }} max_fails=0 backup;
+        {{- end }}
+        keepalive_requests 1; # a request on an idle connection to a lost node would hang for an hour
     }
     {{- end }}
     {{- end }}
@@ -293,7 +295,7 @@ http {
             client_max_body_size 0;
             proxy_read_timeout 1h;
             {{- if $spread }}
-            proxy_connect_timeout 5s;
+            proxy_connect_timeout 4s;
             {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://rest{{ if $spread }}-snapshots{{ end }};
         }
@@ -358,7 +360,7 @@ http {
         location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {
             grpc_read_timeout 1h;
             {{- if $spread }}
-            grpc_connect_timeout 5s;
+            grpc_connect_timeout 4s;
             {{- end }}
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc{{ if $spread }}-snapshots{{ end }};
         }

@@ -9,7 +9,14 @@ spec:
   secretName: {{ include "qdrant.tls.sourceName" . | quote }}
   issuerRef: {name: {{ $settings.issuerName | quote }}, kind: {{ $settings.issuerKind }}, group: {{ $settings.issuerGroup | quote }}}
   duration: {{ include "qdrant.seconds" .Values.tls.lifetime }}s
+  {{- with $settings.renewBeforePercentage }}
+  renewBeforePercentage: {{ int . }}
+  {{- else }}
   renewBefore: {{ include "qdrant.seconds" .Values.tls.renewBefore }}s
+  {{- end }}
+  {{- with $settings.commonName }}
+  commonName: {{ . | quote }}
+  {{- end }}
   privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always}
   # Peers are clients of each other.
   usages: [digital signature, server auth, client auth]

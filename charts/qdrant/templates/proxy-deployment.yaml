@@ -71,8 +71,10 @@ spec:
               echo resolver $(sed -n 's/^nameserver[[:space:]]*//p' /etc/resolv.conf | sed 's/.*:.*/[&]/') 'valid=2s;' >/tmp/resolver.conf
               {{- end }}
               {{- if eq .Values.tls.mode "strict" }}
-              (seen=$(cat /servers/ca.crt); while sleep 10; do
-                now=$(cat /servers/ca.crt) && [ "$now" != "$seen" ] && kill -HUP 1 && seen=$now
+              {{- .Files.Get "files/trust-anchors.sh" | trim | nindent 14 }}
+              seen=$(cat /authorities/ca.crt) && trust "$seen"
+              (while sleep 10; do
+                now=$(cat /authorities/ca.crt) && [ "$now" != "$seen" ] && trust "$now" && kill -HUP 1 && seen=$now
               done) &
               {{- end }}
               exec nginx -c /etc/nginx/qdrant/nginx.conf -g "daemon off;"
@@ -113,7 +115,8 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
             {{- if eq .Values.tls.mode "strict" }}
-            - {name: servers, mountPath: /servers, readOnly: true}
+            - {name: servers, mountPath: /authorities, readOnly: true}
+            - {name: tmp, mountPath: /servers}
             {{- end }}
       volumes:
         - name: config

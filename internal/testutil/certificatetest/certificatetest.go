@@ -37,6 +37,16 @@ func NewAuthority(t testing.TB) *Authority {
 	return a
 }
 
+// NewIntermediate creates an authority that this one has signed.
+func (a *Authority) NewIntermediate(t testing.TB) *Authority {
+	t.Helper()
+	certificate := *a.certificate
+	certificate.SerialNumber, certificate.Subject = big.NewInt(2), pkix.Name{CommonName: "intermediate"}
+	intermediate := &Authority{key: newKey(t), certificate: &certificate}
+	intermediate.PEM = a.sign(t, &certificate, intermediate.key)
+	return intermediate
+}
+
 // Issue signs a certificate for servers and clients, or for what the template says. It is valid for an hour unless the
 // template has another end.
 func (a *Authority) Issue(t testing.TB, template x509.Certificate) Certificate {
