@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -147,4 +148,18 @@ func TestHelm4TakesOverFromHelm3(t *testing.T) {
 	}))
 	c.awaitReady(t, 5)
 	assert.Equal(t, []string{"4", "4", "4", "4", "4"}, c.revisions(t))
+}
+
+// TestHelm4ScalesAfterAnotherManager follows helm.md.
+func TestHelm4ScalesAfterAnotherManager(t *testing.T) {
+	t.Parallel()
+	c := newCommanded(t)
+	c.four.run(t, "install", productionChart(t, "{replicas: 5, autoscaling: {enabled: false}, guard: {enabled: false}}")...)
+	c.scale(t, 3)
+	reusing := []string{chart.Dir(), "--reset-then-reuse-values", "--set", "replicas=4"}
+	_, err := c.four.try(t, append([]string{"upgrade", c.name}, reusing...)...)
+	require.ErrorContains(t, err, ".spec.replicas")
+	assert.Equal(t, []int32{3, 4}, c.replicasDuring(t, func() {
+		c.four.run(t, "upgrade", append(reusing, "--server-side=false")...)
+	}))
 }

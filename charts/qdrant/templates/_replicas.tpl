@@ -1,7 +1,7 @@
 {{/*
 spec.replicas of the StatefulSet, or nothing.
 
-Without autoscaling, this is `replicas`. With autoscaling, or if `replicas` is null, the number belongs to somebody else,
+Without autoscaling, this is `replicas`. With an autoscaler, or if `replicas` is null, the number belongs to somebody else,
 and an upgrade must not change it. It is not enough to leave the field out: if the last manifest had it, Helm removes it,
 and the API server sets it to 1. Therefore the live number is rendered.
 
@@ -11,7 +11,7 @@ a cluster (leave the field out, for GitOps tools). If the StatefulSet was delete
 the number comes from the status of the autoscaler.
 */}}
 {{- define "qdrant.replicas" -}}
-{{- $given := not (kindIs "invalid" .Values.replicas) }}
+{{- $given := not (or (kindIs "invalid" .Values.replicas) .Values.autoscaling.external) }}
 {{- if and $given (or (not .Values.autoscaling.enabled) (eq (int .Values.replicas) 0)) }}
 {{- int .Values.replicas }}
 {{- else }}

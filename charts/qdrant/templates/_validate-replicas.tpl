@@ -48,7 +48,7 @@
 {{- $live := include "qdrant.replicas.live" . | int -}}
 {{- if and $v.autoscaling.enabled (gt $live (int $v.autoscaling.maxReplicas)) -}}
 {{- $wrong = append $wrong (printf "autoscaling.maxReplicas: %d pods run, and the autoscaler would remove those above %d at once, with their shards; set autoscaling.maxReplicas=%d, or remove peers first (docs/operations/scale.md)" $live (int $v.autoscaling.maxReplicas) $live) -}}
-{{- else if and (not $v.autoscaling.enabled) (gt (int $v.replicas) 0) (gt $live (int $v.replicas)) -}}
+{{- else if and (not $v.autoscaling.enabled) (not $v.autoscaling.external) (gt (int $v.replicas) 0) (gt $live (int $v.replicas)) -}}
 {{- if include "qdrant.autoscaler.live" . -}}
 {{- $wrong = append $wrong (printf "replicas: the autoscaler has set %d pods, and without it there would be %d; the others would leave with their shards; set replicas=%d, and remove peers later (docs/operations/scale.md)" $live (int $v.replicas) $live) -}}
 {{- end -}}

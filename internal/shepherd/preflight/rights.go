@@ -127,7 +127,7 @@ func helmRules(s Settings, namespace string) []rule {
 	return []rule{
 		{"list update", "", "secrets", namespace, true},
 		{"list", "apps", "statefulsets", namespace, true},
-		{"list", "autoscaling", "horizontalpodautoscalers", namespace, s.Autoscaling.Enabled || s.replicasAreNull},
+		{"list", "autoscaling", "horizontalpodautoscalers", namespace, s.Autoscaling.Enabled || s.Autoscaling.External || s.replicasAreNull},
 		{hookVerbs, "", "pods", namespace, true},
 		{hookVerbs, "batch", "jobs", namespace, hooks},
 		{hookVerbs, "", "serviceaccounts", namespace, hooks},

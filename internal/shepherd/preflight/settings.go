@@ -56,7 +56,7 @@ type Settings struct {
 	// replicasAreNull leaves the number of pods to an external autoscaler.
 	replicasAreNull bool
 	Autoscaling     struct {
-		Enabled                        bool
+		Enabled, External              bool
 		MinReplicas, MaxReplicas       int
 		TargetCPUUtilizationPercentage int64
 	}

@@ -64,3 +64,38 @@ func TestATemporaryReplica(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(w.logged(), "started: copy"))
 	assert.NotRegexp(t, `started: (move|drop \S+ on peer `+w.claim(2).Peer.String()+")", w.logged(), "the original stays")
 }
+
+// TestAnEmptiedState: the temporary replica may be the only one with the last writes, and nothing says that it is temporary.
+func TestAnEmptiedState(t *testing.T) {
+	slowtest.Skip(t)
+	ctx, cluster := t.Context(), qdrantprocess.Start(t, 3, qdrantprocess.Options{})
+	put(t, cluster.Servers[2], "/collections/words?timeout=120", `{"shard_number": 3, "replication_factor": 1}`)
+	require.NoError(t, cluster.AwaitActive(ctx, "words", 1))
+	w := realFixture(t, cluster.Servers)
+	start := func(pod kube.Pod) (stop func()) {
+		pod.Name, pod.Ordinal = cluster.Servers[2].Name, 2
+		w.edit(func() { w.pods[2] = pod })
+		options := w.realOptions(cluster.Servers)
+		options.Registerer, options.Settings = prometheus.NewRegistry(), decide.Settings{Strategy: plan.Count, TemporaryBytes: 1 << 30}
+		return w.run(options)
+	}
+	held := w.claim(2)
+	held.HeldStop = protocol.HeldStop{Pod: "a", Reason: protocol.HeldForCopies, Until: time.Now().Add(time.Hour)}
+	w.edit(func() { w.claims[2] = held })
+	stop := start(kube.Pod{UID: "a", Deleting: true})
+	require.Eventually(t, func() bool { return w.claim(2).CopiedFor == "a" }, patience, 50*time.Millisecond)
+	stop()
+	before := w.logged()
+
+	require.NoError(t, w.UpdateState(ctx, func(data map[string]string) { clear(data) }))
+	start(kube.Pod{UID: "b", Ready: true})
+	require.Eventually(t, func() bool { return w.told("helm upgrade --force") }, patience, 50*time.Millisecond)
+	looked := w.looked()
+	require.Eventually(t, func() bool { return w.looked() > looked+30 }, patience, 50*time.Millisecond)
+	after := strings.TrimPrefix(w.logged(), before)
+	assert.Equal(t, 1, strings.Count(after, decide.StateEmptied))
+	assert.NotContains(t, after, "started: drop")
+	listed, err := clusterapi.New(cluster.Servers[0].URL(), "").CollectionCluster(ctx, "words")
+	require.NoError(t, err)
+	assert.Len(t, listed.Replicas, 4)
+}

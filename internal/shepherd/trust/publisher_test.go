@@ -150,6 +150,24 @@ func TestANewAuthority(t *testing.T) {
 	require.Error(t, r.connected(), "the control: a pod mounts the Secret of the issuer itself")
 }
 
+func TestReplacedObjectsAreRefilled(t *testing.T) {
+	t.Parallel()
+	first := certificatetest.NewAuthority(t).Issue(t, servers)
+	r := newRelease(t, first)
+	r.secrets["live"], r.configMap = map[string][]byte{}, map[string]string{}
+	r.requireStep(Serve, "no certificate")
+	assert.Equal(t, first.Chain, r.secrets["live"]["tls.crt"])
+	r.restart("q-0")
+	require.NoError(t, r.connected())
+
+	// Shepherd's own CA writes Secrets that are no objects of the release.
+	r.configMap = map[string]string{}
+	own := Publisher{Kubernetes: r, Live: "live", Entries: Entries{"tls.crt", "tls.key", "ca.crt"}}
+	_, _, err := own.Publish(t.Context(), r.now)
+	require.NoError(t, err)
+	assert.Equal(t, string(first.Authority), r.configMap[EntryAuthorities])
+}
+
 func TestWhatDoesNotWait(t *testing.T) {
 	t.Parallel()
 	authority := certificatetest.NewAuthority(t)
