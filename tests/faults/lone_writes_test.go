@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
@@ -274,11 +275,18 @@ func TestAStaleSource(t *testing.T) {
 	s.awaitWrites(s.alone)
 	s.a.killServer()
 	s.alone.Stop()
-	s.a.filter()
-	// The server takes any source for a recovery, so this one is chosen.
-	require.NoError(t, s.b.ReplicateShard(t.Context(), "docs", 0, s.b.id, s.a.id, clusterapi.Snapshot))
+	require.NoError(t, s.b.upsert(1))
+	poll.EventuallyTrue(t, "tend to see the Dead replica", func() bool {
+		state, _ := s.kube().State(t.Context())
+		return state[consistency.Key] != ""
+	})
+	// The server recovers from any source that it reaches.
+	s.a.filter(portRefused.towards(s.c)...)
 	s.a.startServer()
+	s.a.awaitReady()
+	s.a.filter()
 	s.awaitActive(0)
+	require.True(t, s.copiedWholeShard())
 	require.NotEmpty(t, s.judge(s.alone).Disagreements)
 	s.awaitStatus("the replicas of shard docs/0 differ")
 }

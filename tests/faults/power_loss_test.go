@@ -92,15 +92,20 @@ func TestAGracefulStopBeforeARebootIsNotCompared(t *testing.T) {
 	assert.Zero(t, p.claim().UncleanStart)
 }
 
-// restoreAs copies a collection through a backup.
-func (r *release) restoreAs(collection, name string) {
+// startStore returns the flags for a bucket in memory.
+func (r *release) startStore() []string {
 	bucket := httptest.NewServer(storetest.New(r.t))
-	defer bucket.Close()
+	r.t.Cleanup(bucket.Close)
 	credentials := r.t.TempDir()
 	for _, file := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
 		require.NoError(r.t, os.WriteFile(filepath.Join(credentials, file), []byte("faults"), 0o600))
 	}
-	store := []string{"--endpoint", bucket.URL, "--bucket=bucket", "--region=r", "--path-style", "--credentials", credentials}
+	return []string{"--endpoint", bucket.URL, "--bucket=bucket", "--region=r", "--path-style", "--credentials", credentials}
+}
+
+// restoreAs copies a collection through a backup.
+func (r *release) restoreAs(collection, name string) {
+	store := r.startStore()
 	r.command(append([]string{"backup", "--encrypt=false"}, store...)...)
 	r.command(append([]string{"restore", "--collections", collection, "--as", name}, store...)...)
 	r.collections = append(r.collections, name)

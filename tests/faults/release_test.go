@@ -54,6 +54,8 @@ type setup struct {
 	values string
 	// plain runs Qdrant with its own settings, and without shepherd.
 	plain bool
+	// withoutTend leaves its start to the test.
+	withoutTend bool
 }
 
 type release struct {
@@ -93,7 +95,7 @@ func startRelease(t testing.TB, s setup) *release {
 		p.start()
 		p.awaitReady()
 	}
-	if !s.plain {
+	if !s.plain && !s.withoutTend {
 		r.startTend()
 	}
 	return r
@@ -134,7 +136,7 @@ func (r *release) dial(ctx context.Context, network, address string) (net.Conn, 
 // tendSettings are those rendered variables of tend that need no further objects.
 var tendSettings = []string{
 	"SHEPHERD_SCHEME", "SHEPHERD_INTERVAL", "SHEPHERD_CONFIRM", "SHEPHERD_QUOTAS", "SHEPHERD_STRATEGY",
-	"SHEPHERD_COMPARE_REQUESTS_PER_MINUTE", "SHEPHERD_REPAIR_TRANSFERS",
+	"SHEPHERD_COMPARE_REQUESTS_PER_MINUTE", "SHEPHERD_REPAIR_TRANSFERS", "SHEPHERD_MIN_REPLICATION_FACTOR", "SHEPHERD_SPARE_REPLICAS_UP_TO",
 }
 
 func (r *release) startTend() {

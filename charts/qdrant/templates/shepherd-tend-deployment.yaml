@@ -56,6 +56,9 @@ spec:
             {{- end }}
             {{- if .Values.collection.spareReplicas }}
             - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: {{ include "qdrant.replicationFactor" . | quote }}}
+            {{- with .Values.collection.spareReplicasExcept }}
+            - {name: SHEPHERD_SPARE_REPLICAS_EXCEPT, value: {{ join "," . | quote }}}
+            {{- end }}
             {{- end }}
             {{- $searchReplicas := and .Values.autoscaling.enabled .Values.autoscaling.searchReplicas.enabled (not (include "qdrant.standby" .)) }}
             {{- if $searchReplicas }}

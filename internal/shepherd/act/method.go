@@ -2,6 +2,7 @@ package act
 
 import (
 	"context"
+	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -30,6 +31,7 @@ func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Mo
 	case a.Method == KeepSegments && !m.Overwrites:
 	case a.Method != "" && !m.Overwrites:
 		return a.Method
+	case a.PrefersSnapshot(p, m):
 	case m.Overwrites || m.Bytes < snapshotFrom:
 		return clusterapi.StreamRecords
 	}
@@ -45,4 +47,16 @@ func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Mo
 		return clusterapi.StreamRecords
 	}
 	return clusterapi.Snapshot
+}
+
+// PrefersSnapshot reports whether a stream would fail writes. The server lowers the write consistency factor to the number of
+// replicas that take writes, and the receiver of a stream counts, although it fails the updates of points that it lacks yet.
+func (a *Actor) PrefersSnapshot(p topology.ClusterState, m plan.Move) bool {
+	if a.Method != "" || m.Kind != plan.ReplicateShard || m.Why != plan.WhySpare {
+		return false
+	}
+	shard, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
+	return slices.ContainsFunc(p.Collections, func(c topology.Collection) bool {
+		return c.Name == m.Shard.Collection && len(shard.Replicas) < c.WriteConsistencyFactor
+	})
 }

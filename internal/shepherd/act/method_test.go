@@ -52,6 +52,28 @@ func TestMethodOf(t *testing.T) {
 	}
 }
 
+func TestTheFirstSpareReplicaGoesBySnapshot(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		replicas          int
+		set, status, want string
+		prefers           bool
+	}{
+		"small and idle":   {replicas: 1, status: "green", want: clusterapi.Snapshot, prefers: true},
+		"optimizing":       {replicas: 1, status: "yellow", want: clusterapi.StreamRecords, prefers: true},
+		"the second spare": {replicas: 2, status: "green", want: clusterapi.StreamRecords},
+		"set":              {replicas: 1, set: clusterapi.StreamRecords, status: "green", want: clusterapi.StreamRecords},
+	} {
+		shards := []topology.Shard{{Replicas: make([]topology.Replica, c.replicas)}}
+		p := topology.ClusterState{Collections: []topology.Collection{{Name: "c", WriteConsistencyFactor: 2, Shards: shards}}}
+		m := plan.Move{Kind: plan.ReplicateShard, Why: plan.WhySpare, Shard: plan.ShardName{Collection: "c"}}
+		source := withStatus{status: clusterapi.ReplicaStatus{Status: c.status, Queue: clusterapi.UpdateQueue{Applied: new(uint64)}}}
+		a := Actor{Method: c.set, Cluster: func(topology.Member) Cluster { return source }}
+		assert.Equal(t, c.want, a.MethodOf(t.Context(), p, m), name)
+		assert.Equal(t, c.prefers, a.PrefersSnapshot(p, m), name)
+	}
+}
+
 // BenchmarkTransfer replicates an indexed shard of snapshotFrom bytes, and reports the seconds until the receiver is Active, until it
 // has its graph, and of the comparison.
 func BenchmarkTransfer(b *testing.B) {

@@ -26,7 +26,8 @@ var chartFlags = []string{
 	"alt-api-key-file", "authority-secret", "autoscaled", "backup-object", "control-port", "delete-claims",
 	"drop-surplus", "grow", "lease", "lost-node-after", "memory", "min-replication-factor", "partial-exit-code",
 	"pod", "quotas", "read-nodes", "replace-lost-volumes", "replicas-limit", "resize-restart-after", "schedule",
-	"search-replicas-above", "search-replicas-except", "search-replicas-memory", "snapshots-size", "spare-replicas-up-to",
+	"search-replicas-above", "search-replicas-except", "search-replicas-memory", "snapshots-size", "spare-replicas-except",
+	"spare-replicas-up-to",
 	"state-configmap", "strategy", "tls-lifetime", "tls-names", "tls-renew-before", "tls-secret",
 	"trust-configmap", "untouched", "volume-snapshot-object",
 }

@@ -37,6 +37,7 @@ func (o *observeFlags) addFlags(f *flags) {
 	f.BoolVar(&o.settings.DropSurplus, "drop-surplus", false, "drop replicas beyond the replication factor, including those that shepherd did not create")
 	f.IntVar(&o.settings.MinReplicationFactor, "min-replication-factor", 0, "fewest replicas of each shard, whatever its collection asks for")
 	f.IntVar(&o.settings.SparesUpTo, "spare-replicas-up-to", 0, "most replicas of a shard that gets spare ones, because its writes would need all others; 0: none")
+	f.StringSliceVar(&o.settings.SparesExcept, "spare-replicas-except", nil, "collections that get no spare replicas")
 	f.IntVar(&o.settings.Search.AbovePods, "search-replicas-above", 0, "number of pods above which large collections get search replicas; 0: never")
 	f.Var((*size)(&o.settings.Search.Memory), "search-replicas-memory", "memory of each server, which limits its search and spare replicas")
 	f.StringSliceVar(&o.settings.Search.Except, "search-replicas-except", nil, "collections that get no search replicas")

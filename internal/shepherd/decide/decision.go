@@ -32,6 +32,8 @@ type Settings struct {
 	Search               SearchSettings
 	// SparesUpTo is the most replicas of a shard whose writes would need all that its collection asks for; 0 adds none.
 	SparesUpTo int
+	// SparesExcept are collections that get no spare replicas.
+	SparesExcept []string
 	// TemporaryBytes bounds the shards that get temporary replicas in one rollout; 0 means none.
 	TemporaryBytes int64
 	// Quotas are the quotas that the cluster is to have; nil leaves them to operators.
@@ -72,6 +74,7 @@ func Next(f Snapshot, p topology.ClusterState, h History, s Settings) Decision {
 	d.Tasks = append(d.Tasks, answerStops(f, stops, d.Plan.Moves)...)
 	d.Notes = append(d.Notes, blocks(d.Goal, d.Plan.Blocked)...)
 	d.Notes = append(d.Notes, unfitSpares(d.Plan.Unfit)...)
+	d.Notes = append(d.Notes, outgrownSpares(d.Plan.Outgrown)...)
 	return d
 }
 

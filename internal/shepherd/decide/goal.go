@@ -26,7 +26,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	}
 	staying, notes := stayingPods(f, p)
 	w.Search = searchGoal(f, h, s.Search, staying)
-	w.SparesUpTo = s.SparesUpTo
+	w.SparesUpTo, w.SparesExcept = s.SparesUpTo, s.SparesExcept
 	w.Indexing = h.Indexing
 	replacement := nextStep(f, p, s)
 	notes = append(notes, enterMembers(w, f, p, s, staying, replacement)...)

@@ -54,8 +54,11 @@ const (
 	UnsafeTimeout    = "UnsafeTimeout"
 	RolloutStuck     = "RolloutStuck"
 
-	NoRoomForSpare        = "NoRoomForSpare"
-	WritesNeedAllReplicas = "WritesNeedAllReplicas"
+	NoRoomForSpare         = "NoRoomForSpare"
+	SparesOutgrown         = "SparesOutgrown"
+	WritesNeedAllReplicas  = "WritesNeedAllReplicas"
+	ShardKeyNotPromoted    = "ShardKeyNotPromoted"
+	ShardKeyHasFewReplicas = "ShardKeyHasFewReplicas"
 )
 
 // slowStart is how long a start may wait for others before it is reported: a pod may have to pull images and wait for

@@ -21,6 +21,17 @@ func unfitSpares(shards []plan.ShardName) []Note {
 	return []Note{{Reason: NoRoomForSpare, Subject: "spare replicas", Text: text, Count: len(names)}}
 }
 
+// outgrownSpares reports the collections whose spare replicas no longer fit. The alerts on memory and disk space fire by themselves.
+func outgrownSpares(collections []string) []Note {
+	if len(collections) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("the spare replicas of %s are on peers that exceed their bound for memory or disk space: raise the memory limit, "+
+		"expand the volumes, add pods, or give them up with collection.spareReplicasExcept (docs/operations/scale.md#spare-replicas)",
+		FirstNames(collections, MostNames))
+	return []Note{{Reason: SparesOutgrown, Subject: "spare replicas", Text: text, Count: len(collections)}}
+}
+
 // WritesNeedingAllReplicas warns of the shards that refuse writes while any of their two or more replicas is away. It is
 // for the status alone: a warning of tend would fire an alert, and a user may have chosen these settings.
 func WritesNeedingAllReplicas(p topology.ClusterState) []Note {

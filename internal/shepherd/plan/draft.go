@@ -82,7 +82,7 @@ func newDraft(p topology.ClusterState, w Goal) *draft {
 		for j := range c.Shards {
 			s := &shard{Shard: &c.Shards[j], name: ShardName{c.Name, c.Shards[j].ID}, factor: max(1, c.ReplicationFactor), keyed: c.Keyed}
 			s.least, s.raised = c.MinReplicas, c.Raised
-			s.withSpares = withSpares(*c, w.SparesUpTo)
+			s.withSpares = withSpares(*c, w.SparesUpTo, w.SparesExcept)
 			s.frozen = frozen(p, *c, *s.Shard, joined)
 			d.shards = append(d.shards, s)
 			if s.Key != "" {

@@ -44,12 +44,13 @@ func plan(p topology.ClusterState, w Goal, balancing int) Plan {
 		}
 	}
 	d.addTemporaries()
+	outgrown := d.outgrownSpares()
 	unfit := d.reconcileSpareReplicas()
 	d.reconcileSearchReplicas()
 	if len(d.moves) == 0 {
 		d.balance(balancing)
 	}
-	return Plan{Moves: d.moves, Blocked: gathered(d.blocked), Unfit: unfit}
+	return Plan{Moves: d.moves, Blocked: gathered(d.blocked), Unfit: unfit, Outgrown: outgrown}
 }
 
 // rounds bounds Ahead: one for drains, one for surplus and balance, one that finds nothing to do, and as many again

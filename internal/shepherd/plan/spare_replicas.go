@@ -13,10 +13,11 @@ import (
 // It is not required: drains and repairs go by the factor, and the spare one is added again after them.
 
 // withSpares returns how many replicas the shards of a collection should have with their spare ones, or 0 if they get none.
-func withSpares(c topology.Collection, upTo int) int {
+func withSpares(c topology.Collection, upTo int, except []string) int {
 	needsAll := c.WriteConsistencyFactor >= max(2, c.ReplicationFactor)
 	// A shard key may be confined to some peers on purpose, and the server does not report that.
-	if !needsAll || c.Keyed || strings.HasPrefix(c.Name, marks.SmokePrefix) {
+	exempt := c.Keyed || slices.Contains(except, c.Name) || strings.HasPrefix(c.Name, marks.SmokePrefix)
+	if !needsAll || exempt {
 		return 0
 	}
 	// With fewer, the writes would still need all replicas, and so depend on even more pods.
@@ -106,17 +107,23 @@ func (d *draft) isNew(s *shard, id clusterapi.PeerID) bool {
 // dropSparesForRoom drops those of one peer, if that makes room there for a shard that finds none. They have fitted once,
 // but grow with their collections.
 func (d *draft) dropSparesForRoom() {
+	if !slices.ContainsFunc(d.blocked, func(b Block) bool { return b.Cause == NoRoom }) {
+		return
+	}
+	byName, spares := map[ShardName]*shard{}, d.sparesByPeer()
+	for _, s := range d.shards {
+		byName[s.name] = s
+	}
 	for _, b := range d.blocked {
 		if b.Cause != NoRoom {
 			continue
 		}
-		waiting := d.shards[slices.IndexFunc(d.shards, func(s *shard) bool { return s.name == b.Shard })]
-		id, found := d.peerToFree(waiting, d.receivers(waiting, b.Peer))
+		waiting := byName[b.Shard]
+		id, found := d.peerToFree(waiting, d.receivers(waiting, b.Peer), spares)
 		if !found {
 			continue
 		}
-		spares, _ := d.sparesOn(id)
-		for _, s := range spares {
+		for _, s := range spares[id].shards {
 			d.do(s, Move{Kind: DropReplica, From: id, Why: WhySpare})
 		}
 		return
@@ -136,7 +143,7 @@ func (d *draft) receivers(waiting *shard, blocked clusterapi.PeerID) []clusterap
 
 // peerToFree returns the first receiver that would have room for the shard without its spare replicas. It returns none
 // if one has made that room already, and has yet to measure it.
-func (d *draft) peerToFree(waiting *shard, receivers []clusterapi.PeerID) (first clusterapi.PeerID, found bool) {
+func (d *draft) peerToFree(waiting *shard, receivers []clusterapi.PeerID, spares sparesOfPeers) (first clusterapi.PeerID, found bool) {
 	fitsWithout := func(id clusterapi.PeerID, bytes int64) bool {
 		room := d.goal.Room[id]
 		room.Free += bytes
@@ -147,21 +154,48 @@ func (d *draft) peerToFree(waiting *shard, receivers []clusterapi.PeerID) (first
 		if !fitsWithout(id, 0) && fitsWithout(id, freed) {
 			return 0, false
 		}
-		spares, bytes := d.sparesOn(id)
-		if !found && len(spares) > 0 && fitsWithout(id, freed+bytes) {
+		if !found && len(spares[id].shards) > 0 && fitsWithout(id, freed+spares[id].bytes) {
 			first, found = id, true
 		}
 	}
 	return first, found
 }
 
-// sparesOn returns the shards that have their replication factor without their replica on a peer, and the size of those replicas.
-func (d *draft) sparesOn(id clusterapi.PeerID) (spares []*shard, bytes int64) {
+// sparesOfPeers has the shards that have their replication factor without their replica on a peer, and the size of those replicas.
+type sparesOfPeers map[clusterapi.PeerID]struct {
+	shards []*shard
+	bytes  int64
+}
+
+func (d *draft) sparesByPeer() sparesOfPeers {
+	all := sparesOfPeers{}
 	for _, s := range d.shards {
-		if d.mayHaveSpares(s) && d.confirmed(s, id) && d.dispensable(s, id) {
-			spares = append(spares, s)
-			bytes += s.size()
+		if !d.mayHaveSpares(s) {
+			continue
+		}
+		for _, r := range s.Replicas {
+			if d.confirmed(s, r.Peer) && d.dispensable(s, r.Peer) {
+				spares := all[r.Peer]
+				spares.shards = append(spares.shards, s)
+				spares.bytes += s.size()
+				all[r.Peer] = spares
+			}
 		}
 	}
-	return spares, bytes
+	return all
+}
+
+// outgrownSpares returns the collections that have spare replicas on a peer which is beyond its bounds. A new collection is
+// empty, so its spare replicas always fit at first.
+func (d *draft) outgrownSpares() (collections []string) {
+	for id, spares := range d.sparesByPeer() {
+		if d.fitsMore(id, 0, 0, toKeep) {
+			continue
+		}
+		for _, s := range spares.shards {
+			collections = append(collections, s.name.Collection)
+		}
+	}
+	slices.Sort(collections)
+	return slices.Compact(collections)
 }

@@ -63,6 +63,7 @@ func TestASpareReplicaThatIsNotAddedBlocksNothing(t *testing.T) {
 		"little disk":            {func(g *Goal) { g.Room = map[clusterapi.PeerID]Room{3: {Known: true, Free: 250, Size: 1000}} }, true},
 		"a peer that has failed": {func(g *Goal) { g.Avoid = map[ShardName]map[clusterapi.PeerID]bool{searched: peers(3)} }, false},
 		"it is turned off":       {func(g *Goal) { g.SparesUpTo = 0 }, false},
+		"it is named":            {func(g *Goal) { g.SparesExcept = []string{"a"} }, false},
 		"a backup or a rollout":  {func(g *Goal) { g.Search.MayAdd = false }, false},
 		"replicas that differ":   {func(g *Goal) { g.Differing = map[ShardName]bool{searched: true} }, false},
 	} {
@@ -77,6 +78,27 @@ func TestASpareReplicaThatIsNotAddedBlocksNothing(t *testing.T) {
 			assert.True(t, whole, name)
 		}
 	}
+}
+
+func TestOutgrownSpareReplicasAreReportedAndStay(t *testing.T) {
+	t.Parallel()
+	p, goal := withSpareGoal(t, "1 2 3", "a/2: 1,2,3", 2)
+	assert.Empty(t, Make(p, goal).Outgrown)
+	goal.Search.Memory = 110
+	made := Make(p, goal)
+	assert.Equal(t, []string{"a"}, made.Outgrown)
+	assert.Empty(t, made.Moves)
+
+	goal.SparesExcept = []string{"a"}
+	made = Make(p, goal)
+	assert.Empty(t, made.Outgrown)
+	assert.Empty(t, made.Moves)
+	goal.DropSurplus = true
+	assert.Len(t, Make(p, goal).Moves, 1, "the remedy of the note")
+
+	p, goal = withSpareGoal(t, "1 2 3", "a/3: 1,2,3", 2)
+	goal.Search.Memory = 110
+	assert.Empty(t, Make(p, goal).Outgrown, "it has asked for three")
 }
 
 func TestSpareReplicasNeedNoMemoryLimit(t *testing.T) {

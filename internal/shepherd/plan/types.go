@@ -65,6 +65,8 @@ type Goal struct {
 	// SparesUpTo is the most replicas that a shard has with its spare ones; 0 means that none are added. They share MayAdd
 	// and Memory with the search replicas.
 	SparesUpTo int
+	// SparesExcept are collections that get none.
+	SparesExcept []string
 	// Indexing are shards that are copied neither for balance nor for searches now, because the receiver would repeat
 	// their index build.
 	Indexing map[ShardName]bool
@@ -188,6 +190,8 @@ type Plan struct {
 	Blocked []Block
 	// Unfit are the shards whose spare replicas do not fit. Nothing waits for them.
 	Unfit []ShardName
+	// Outgrown are the collections whose spare replicas no longer fit. None is dropped for that.
+	Outgrown []string
 }
 
 // Block is a part of the goal that is not possible now, with the reason. One block stands for all shards that wait for

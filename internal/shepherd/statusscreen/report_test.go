@@ -107,6 +107,24 @@ func TestStatusWarnsOfWritesThatNeedAllReplicas(t *testing.T) {
 	assert.False(t, notes[0].Warning)
 }
 
+func TestStatusOfShardKeys(t *testing.T) {
+	t.Parallel()
+	f, p := settled(3)
+	tenants := collection("docs", 3, []int{0, 1, 2}, []int{0})
+	tenants.Keyed, tenants.Shards[0].Key, tenants.Shards[1].Key = true, "shared", "large"
+	p.Collections = []topology.Collection{tenants}
+	s := status(f, p)
+	require.Len(t, s.Notes, 1)
+	assert.Contains(t, s.Notes[0].Text, "the shard keys docs/large have fewer replicas")
+	assert.True(t, s.Whole)
+	assert.Empty(t, decide.Next(f, p, decide.History{}, settings).Notes)
+
+	tenants.Shards[1].Replicas[0].State = clusterapi.Partial
+	text := status(f, p).Text()
+	assert.Contains(t, text, "! ShardKeyNotPromoted: the shard keys docs/large are Partial")
+	assert.NotContains(t, text, "fewer replicas than")
+}
+
 func TestStatusOfVolumesThatGrow(t *testing.T) {
 	t.Parallel()
 	const gib = 1 << 30

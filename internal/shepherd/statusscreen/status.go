@@ -129,6 +129,7 @@ func MakeStatus(name, permit string, f decide.Snapshot, p topology.ClusterState,
 	}
 	s.Notes = append(s.Notes, protocol.FeatureNotes(f.State)...)
 	s.Notes = append(s.Notes, decide.WritesNeedingAllReplicas(p)...)
+	s.Notes = append(s.Notes, decide.ShardKeyNotes(p)...)
 	for _, silent := range p.Silent {
 		switch {
 		case silent.Err == "":
