@@ -16,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // candidate is an Active replica that a backup may copy.
@@ -69,7 +70,7 @@ func (t *taker) choose(
 		if mayPass && tried.failedComparisons < mostComparisons {
 			return candidate{}, err
 		}
-		t.Log.Warn(err.Error())
+		t.Log.Warn(err.Error(), logfield.Shard(task.String()), logfield.Error(err))
 		snapshot.Suspect = "its replicas could not be compared"
 	}
 	if len(differing) > 0 {

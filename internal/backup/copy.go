@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -36,12 +37,12 @@ func (t *taker) copyShard(ctx context.Context, task task) error {
 		switch {
 		case errors.Is(err, clusterclient.ErrGone):
 			// The next description of the collections decides whether the shard is still wanted.
-			t.Log.Info("leaving out shard " + task.String() + ": it was deleted")
+			t.Log.Info("leaving out shard "+task.String()+": it was deleted", logfield.Shard(task.String()))
 			return nil
 		case errors.Is(err, store.ErrDenied), errors.Is(err, store.ErrTooLarge):
 			return clusterclient.Refusal(err)
 		case err != nil && ctx.Err() == nil:
-			t.Log.Warn("copying shard " + task.String() + ": " + err.Error())
+			t.Log.Warn("copying shard "+task.String()+": "+err.Error(), logfield.Shard(task.String()), logfield.Error(err))
 		}
 		return err
 	})
@@ -73,6 +74,9 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 	replicas, err := t.Cluster.Replicas(ctx, task.source.Name, task.shard)
 	if err != nil {
 		return err
+	}
+	if len(replicas.Active) == 0 && task.key != nil {
+		return fmt.Errorf("no peer that answers has an Active replica, as when the shard key %s waits for its promotion: see shepherd status", task.key)
 	}
 	if len(replicas.Active) == 0 {
 		return errors.New("no peer that answers has an Active replica: see shepherd status")
@@ -130,7 +134,7 @@ func (t *taker) include(task task, snapshot catalog.Snapshot) {
 // storeReplica stores a replica in the way that the options ask for, and that its server allows.
 func (t *taker) storeReplica(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) error {
 	if t.Catalog.Incremental && len(from.stored) == 0 {
-		t.Log.Info("copying shard " + task.String() + " whole: " + from.whyWhole)
+		t.Log.Info("copying shard "+task.String()+" whole: "+from.whyWhole, logfield.Shard(task.String()))
 	}
 	if t.followsLog(task) {
 		snapshot.Cursor = &catalog.Cursor{Lineage: t.lineage(task), Segments: snapshot.Started, Peer: from.id, Server: from.server}

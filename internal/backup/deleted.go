@@ -12,6 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // excludeDeleted sees to it that no point comes back that was deleted before the backup began. A replica that is not
@@ -30,7 +31,7 @@ func (t *taker) excludeDeleted(ctx context.Context, task task, from candidate, s
 	if collectionconfig.OptimizersOff(task.source.Config) {
 		return nil
 	}
-	t.Log.Info("waiting for the optimizers of shard " + task.String())
+	t.Log.Info("waiting for the optimizers of shard "+task.String(), logfield.Shard(task.String()))
 	status, err := task.await(ctx, from.peer, func(first, now clusterapi.ReplicaStatus) bool {
 		written := !now.Queue.IdleSince(first.Queue)
 		return !now.Optimizing() || now.Status == "red" || written

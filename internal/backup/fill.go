@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // afterFill is called with one replica of a shard that is restored.
@@ -50,7 +51,7 @@ func (j Job) fillPatiently(ctx context.Context, p Plan, s catalog.Shard, at repl
 		case errors.Is(err, store.ErrDenied), errors.Is(err, archive.ErrIdentity):
 			return clusterclient.Refusal(err)
 		case ctx.Err() == nil:
-			j.Log.Warn("restoring " + at.String() + ": " + err.Error())
+			j.Log.Warn("restoring "+at.String()+": "+err.Error(), logfield.ShardOf(at.collection, at.shard), logfield.Error(err))
 		}
 		return err
 	})
@@ -113,7 +114,8 @@ func (j Job) checkCount(ctx context.Context, p Plan, want catalog.Counts, at rep
 	want.Estimated = want.Estimated || !got.exact
 	mismatch := want.Check(got.points, removed)
 	if mismatch != nil && want.MayHaveMissed(got.points, removed) {
-		j.Log.Warn(fmt.Sprintf("%s was written to while it was counted: %v", at, mismatch))
+		j.Log.Warn(fmt.Sprintf("%s was written to while it was counted: %v", at, mismatch),
+			logfield.ShardOf(at.collection, at.shard), logfield.Error(mismatch))
 		return nil
 	}
 	return j.differs(p, at.String(), mismatch)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // identityOf returns the name by which backups know the cluster, and whether it need not be stored. Until it is stored,
@@ -63,7 +64,8 @@ func (j Job) identify(ctx context.Context) (identity string, err error) {
 		}
 		err = m.Leader.SetIdentity(ctx, identity)
 		if clusterapi.HasStatus(err, http.StatusForbidden) {
-			j.Log.Warn("the identity of the cluster changes with its peers, until one backup has a key that may write: " + err.Error())
+			j.Log.Warn("the identity of the cluster changes with its peers, until one backup has a key that may write: "+err.Error(),
+				logfield.Error(err))
 			return nil
 		}
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 const (
@@ -35,7 +36,7 @@ func (t *taker) copyFromLog(ctx context.Context, task task, tried *attempts) (do
 	}
 	last, found := t.base.logOf(t.lineage(task))
 	if !found {
-		t.Log.Info("copying the segments of shard " + task.String() + " to begin a new log")
+		t.Log.Info("copying the segments of shard "+task.String()+" to begin a new log", logfield.Shard(task.String()))
 		return false, nil
 	}
 	cluster := t.Cluster
@@ -53,11 +54,12 @@ func (t *taker) copyFromLog(ctx context.Context, task task, tried *attempts) (do
 		tried.suspect = "its replicas differed after a restart: see shepherd compare"
 	case t.base.mayKeep(task, last) && !errors.Is(err, wal.ErrDisagrees):
 		t.Log.Warn(fmt.Sprintf("shard %s keeps its recovery point %s, unless you set --fallback-every=0: %v",
-			task, last.Started.Format(time.RFC3339), err))
+			task, last.Started.Format(time.RFC3339), err), logfield.Shard(task.String()), logfield.Error(err))
 		t.include(task, last)
 		return true, nil
 	}
-	t.Log.Warn("copying the segments of shard " + task.String() + " instead of its log: " + err.Error())
+	t.Log.Warn("copying the segments of shard "+task.String()+" instead of its log: "+err.Error(),
+		logfield.Shard(task.String()), logfield.Error(err))
 	return false, nil
 }
 
@@ -157,7 +159,7 @@ func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, sna
 		logErr = t.joinLog(ctx, task, from, early, split, snapshot)
 	}
 	if logErr != nil {
-		t.Log.Warn("shard " + task.String() + " has no log: " + logErr.Error())
+		t.Log.Warn("shard "+task.String()+" has no log: "+logErr.Error(), logfield.Shard(task.String()), logfield.Error(logErr))
 		snapshot.Cursor.Unconfirmed = errors.Is(logErr, wal.ErrDisagrees)
 		t.noteBrokenLog(task)
 	}

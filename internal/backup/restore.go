@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -218,7 +219,7 @@ func (j Job) restoreCollection(ctx context.Context, p Plan, t Target) error {
 		return err
 	}
 	mark.Complete = true
-	j.Log.Info("restored collection " + t.As)
+	j.Log.Info("restored collection "+t.As, logfield.Collection(t.As))
 	metadata := object{marks.Restore: mark.String()}
 	if names := p.formerNames(t); names != nil {
 		metadata[marks.Origin] = marks.OriginValue(names)
@@ -232,7 +233,7 @@ func (j Job) differs(p Plan, what string, difference error) error {
 		return nil
 	}
 	if p.options.AcceptDifferences {
-		j.Log.Warn(what + " differs from the backup: " + difference.Error())
+		j.Log.Warn(what+" differs from the backup: "+difference.Error(), logfield.In(what), logfield.Error(difference))
 		return nil
 	}
 	return clusterclient.Refusal(archive.Damaged("%s differs from the backup: %w "+

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // maxSkew is the limit of S3's signatures, which not every store enforces.
@@ -51,7 +52,7 @@ func (t *taker) begin(ctx context.Context, runs map[catalog.ID]catalog.Run, sour
 			t.Log.Info("continuing backup "+string(id), "shards", len(snapshots))
 			return nil
 		}
-		t.Log.Warn("starting over instead of continuing backup " + string(id) + ": " + err.Error())
+		t.Log.Warn("starting over instead of continuing backup "+string(id)+": "+err.Error(), logfield.Error(err))
 	}
 	return t.Catalog.Begin(ctx, t.summary.ID, cluster)
 }
@@ -76,7 +77,7 @@ func (t *taker) abortUploads(ctx context.Context, own map[catalog.ID]catalog.Run
 		return isOwn || old
 	})
 	if err != nil {
-		t.Log.Warn(err.Error())
+		t.Log.Warn(err.Error(), logfield.Error(err))
 		return
 	}
 	if aborted > 0 {

@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -166,7 +167,7 @@ func (t *taker) wanted(collection string) bool {
 }
 
 func (t *taker) fail(collection string, err error) {
-	t.Log.Error("leaving out collection " + collection + ": " + err.Error())
+	t.Log.Error("leaving out collection "+collection+": "+err.Error(), logfield.Collection(collection), logfield.Error(err))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.failed[collection] = cmp.Or(t.failedFirst[collection], err.Error())
@@ -315,7 +316,7 @@ func (t *taker) commit(ctx context.Context, sources []source, server string) err
 		return err
 	}
 	if err := t.checkLock(ctx, sources); err != nil {
-		t.Log.Warn("the length of the object lock is not checked: " + err.Error())
+		t.Log.Warn("the length of the object lock is not checked: "+err.Error(), logfield.Error(err))
 	}
 	if len(t.failed) > 0 {
 		return fmt.Errorf("backup %s %w, with %d collections; repair the others, or leave them out with --exclude (backup.exclude): %s",
@@ -337,7 +338,7 @@ func (t *taker) noteCaveats(sources []source) {
 				withoutLog++
 			}
 			if shard.Suspect != "" {
-				t.Log.Warn(fmt.Sprintf("shard %s/%d may hold deleted points: %s", s.Name, shard.ID, shard.Suspect))
+				t.Log.Warn(fmt.Sprintf("shard %s/%d may hold deleted points: %s", s.Name, shard.ID, shard.Suspect), logfield.ShardOf(s.Name, shard.ID))
 			}
 		}
 	}

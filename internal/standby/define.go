@@ -10,6 +10,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -62,7 +63,7 @@ func (c *cycle) create(ctx context.Context, _, onPrimary details) (bool, error) 
 			return false, err
 		}
 	}
-	c.Log.InfoContext(ctx, "creating the copy of collection "+name)
+	c.Log.InfoContext(ctx, "creating the copy of collection "+name, logfield.Collection(name))
 	return true, c.standby.Leader.CreateCollection(ctx, name, creationRequest(onPrimary.Config, c.Peers))
 }
 
@@ -218,6 +219,6 @@ func (c *cycle) reportDropped(ctx context.Context, name string) {
 	dropped := strings.Join(droppedSettings(have, want), ", ")
 	changed := c.board.setDropped(name, dropped)
 	if changed && dropped != "" {
-		c.Log.WarnContext(ctx, "the copy of collection "+name+" lacks settings of the primary: "+dropped)
+		c.Log.WarnContext(ctx, "the copy of collection "+name+" lacks settings of the primary: "+dropped, logfield.Collection(name))
 	}
 }

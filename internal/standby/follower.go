@@ -17,6 +17,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // Options configure a Follower.
@@ -91,7 +92,7 @@ func (f *Follower) Run(ctx context.Context) error {
 
 func (f *Follower) logCycle(ctx context.Context, took time.Duration, err error) {
 	if err != nil {
-		f.Log.WarnContext(ctx, err.Error())
+		f.Log.WarnContext(ctx, err.Error(), logfield.In(err.Error()), logfield.Error(err))
 		return
 	}
 	f.Log.InfoContext(ctx, "all collections are copied", "seconds", took.Seconds())

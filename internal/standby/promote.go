@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -127,7 +128,7 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 	for _, copied := range standby.followed() {
 		point := oldest(points[copied.Name], time.Time{})
 		p.points[copied.Name] = point
-		p.Log.InfoContext(ctx, "promoting collection "+copied.Name, "writes", point.Writes, "deletes", point.Deletes)
+		p.Log.InfoContext(ctx, "promoting collection "+copied.Name, "writes", point.Writes, "deletes", point.Deletes, logfield.Collection(copied.Name))
 		if !planned {
 			p.say(copied.Name + ": " + losses(point, time.Now()))
 		}

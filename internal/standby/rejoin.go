@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -78,7 +79,7 @@ func (r *rejoiner) discardPending(ctx context.Context) error {
 		if err := r.discard(ctx, standby, name); err != nil {
 			return err
 		}
-		r.Log.InfoContext(ctx, "discarding the standby's version of collection "+name)
+		r.Log.InfoContext(ctx, "discarding the standby's version of collection "+name, logfield.Collection(name))
 		r.board.forget(name)
 		r.pending = r.pending[1:]
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -160,7 +161,7 @@ func (c *cycle) refreshRecord(ctx context.Context, s shardName, copies replicas,
 		err = c.standby.storeRecord(ctx, s, stored)
 	}
 	if err != nil {
-		c.Log.WarnContext(ctx, "storing the recovery point of "+s.String()+": "+err.Error())
+		c.Log.WarnContext(ctx, "storing the recovery point of "+s.String()+": "+err.Error(), logfield.ShardOf(s.collection, s.id), logfield.Error(err))
 	}
 }
 
@@ -191,7 +192,7 @@ func (c *cycle) stream(ctx context.Context, s shardName, facts shardFacts, plan 
 		return next, err
 	}
 	c.Log.DebugContext(ctx, "copied "+s.String(),
-		"bytes", t.received, "incremental", plan.incremental, "seconds", time.Since(began).Seconds())
+		"bytes", t.received, "incremental", plan.incremental, "seconds", time.Since(began).Seconds(), logfield.ShardOf(s.collection, s.id))
 	if next.Faulty {
 		next.Faulty = false
 		return next, c.standby.storeRecord(ctx, s, next)

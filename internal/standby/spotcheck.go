@@ -9,6 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -87,7 +88,7 @@ func (c *cycle) copyChecked(ctx context.Context, s shardName) (record, error) {
 		found = append(found, differences(before, after, reader.read(ctx, peer), deletesCurrent)...)
 	}
 	if reader.err != nil {
-		c.Log.WarnContext(ctx, "auditing "+s.String()+": "+reader.err.Error())
+		c.Log.WarnContext(ctx, "auditing "+s.String()+": "+reader.err.Error(), logfield.ShardOf(s.collection, s.id), logfield.Error(reader.err))
 		c.board.countSpotCheck("failed")
 		return rec, nil //nolint:nilerr // the copy has worked
 	}
@@ -98,7 +99,8 @@ func (c *cycle) copyChecked(ctx context.Context, s shardName) (record, error) {
 		c.board.countSpotCheck("passed")
 		return rec, nil
 	}
-	c.Log.ErrorContext(ctx, s.String()+" differs from the primary, and is copied again", "points", len(next.suspects))
+	c.Log.ErrorContext(ctx, s.String()+" differs from the primary, and is copied again", "points", len(next.suspects),
+		logfield.ShardOf(s.collection, s.id))
 	c.board.countSpotCheck("different")
 	delete(c.spotChecks, s.collection)
 	rec.Faulty = true

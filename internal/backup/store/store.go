@@ -18,6 +18,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // Config says where the objects are.
@@ -146,7 +147,7 @@ func (s *Store) tryFor(ctx context.Context, patience time.Duration, act, key str
 		}
 		if err != nil && ctx.Err() == nil && !quiet {
 			quiet = true
-			s.config.Log.Warn(fmt.Sprintf("%s %s%s: %v; trying again", act, s, key, err))
+			s.config.Log.Warn(fmt.Sprintf("%s %s%s: %v; trying again", act, s, key, err), logfield.Error(err))
 		}
 		return err
 	})

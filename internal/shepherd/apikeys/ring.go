@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 	"unicode"
+
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // readEvery is how often the files are read again. A key that a server refuses is a reason to read them at once.
@@ -105,7 +107,7 @@ func (r *Ring) readAgain() error {
 	keys, err := readAll(r.files)
 	if err != nil {
 		if r.problem != err.Error() && len(r.keys) > 0 {
-			r.log.Warn("the previous API keys stay in use: " + err.Error())
+			r.log.Warn("the previous API keys stay in use: "+err.Error(), logfield.Error(err))
 		}
 		r.problem = err.Error()
 		return err

@@ -247,7 +247,8 @@ func TestFilesWithoutAKey(t *testing.T) {
 				assert.Equal(t, http.StatusUnauthorized, status)
 			}
 			assert.Equal(t, []string{"old", "old"}, s.tried(), "a process keeps the keys that it has")
-			assert.Equal(t, 1, strings.Count(files.log.String(), path), "said once: %s", files.log.String())
+			assert.Equal(t, 1, strings.Count(files.log.String(), "level=WARN"), "said once: %s", files.log.String())
+			assert.Contains(t, files.log.String(), path)
 			assert.NotContains(t, files.log.String(), "sesame")
 		})
 	}

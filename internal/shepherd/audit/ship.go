@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // Shipper prints each line of the log at least once, and bounds the log's size.
@@ -47,7 +48,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 		}
 		// A sidecar that exits would make the pod unready, for example because of a full volume.
 		if err != nil && err.Error() != logged {
-			s.Log.Warn("shipping the audit log: " + err.Error())
+			s.Log.Warn("shipping the audit log: "+err.Error(), logfield.Error(err))
 		}
 		logged = fmt.Sprint(err)
 		select {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/retry"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 )
 
@@ -77,7 +78,7 @@ func (k Keeper) Run(ctx context.Context) error {
 	defer ticker.Stop()
 	for {
 		if err := k.keep(ctx, time.Now()); err != nil && ctx.Err() == nil {
-			k.Log.Error("keeping the certificates: " + err.Error())
+			k.Log.Error("keeping the certificates: "+err.Error(), logfield.Error(err))
 		}
 		select {
 		case <-ctx.Done():

@@ -12,6 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/slo"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
@@ -58,7 +59,7 @@ func (o *sloOptions) run(ctx context.Context, s *session, _ []string) error {
 	group.Go(func() error {
 		// tend writes the token once the cluster is up, so an installation spends no error budget.
 		if err := cluster.Keys.Missing(); err != nil {
-			s.log.Info("waiting for the token", "reason", err)
+			s.log.Info("waiting for the token", "reason", err, logfield.Error(err))
 		}
 		err := wait.Until(running, "the token", wait.Options{Every: time.Second}, func(context.Context) error { return cluster.Keys.Missing() })
 		if err == nil {

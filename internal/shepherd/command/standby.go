@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
@@ -96,7 +97,7 @@ func (o *awaitPromotionOptions) run(ctx context.Context, s *session, _ []string)
 		err := standby.Open(ctx, podsOf(peers, o.names()))
 		if err != nil && err.Error() != last {
 			last = err.Error()
-			s.log.Warn("waiting: " + last)
+			s.log.Warn("waiting: "+last, logfield.Error(err))
 		}
 		return err
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/deadproxy"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/featurecheck"
@@ -211,7 +212,7 @@ type leases struct {
 
 func (l leases) create(ctx context.Context) {
 	if err := l.client.CreateLeases(ctx, l.names...); err != nil && ctx.Err() == nil {
-		l.log.Warn(err.Error())
+		l.log.Warn(err.Error(), logfield.Error(err))
 	}
 }
 

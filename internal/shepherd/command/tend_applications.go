@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/collections"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
@@ -93,7 +94,7 @@ func (a applications) every(interval time.Duration, name, reason string, unused 
 func (a applications) collections() periodic.Service {
 	return a.every(a.applyEvery, "collections", "Collections", a.declared.Collections.Empty() && a.declared.Aliases.Empty(), &collections.Applier{
 		File: a.declared, Peers: a.whole, Store: a.client, Paired: a.role != "", PeerTimeout: a.settings.PeerTimeout,
-		Report: func(text string) { a.service.Log.Info(text) },
+		Report: func(text string) { a.service.Log.Info(text, logfield.In(text)) },
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -53,7 +54,7 @@ func (o *volumeSnapshotsOptions) run(ctx context.Context, s *session, _ []string
 		return err
 	}
 	if err := client.MarkOrphans(ctx, sets); err != nil {
-		s.log.Warn(err.Error())
+		s.log.Warn(err.Error(), logfield.Error(err))
 	}
 	return o.show(s, setList(sets))
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -269,7 +270,7 @@ func (c *Comparer) begin(ctx context.Context, l lane, j job, o Observation) *run
 // report counts and logs the end of a job, and delays its repetition.
 func (c *Comparer) report(ctx context.Context, r *run) {
 	maps.DeleteFunc(c.notBefore, func(_ string, at time.Time) bool { return r.ended.Sub(at) > 24*time.Hour })
-	log, result, level := c.log.With("shard", r.shard.String(), "peers", r.peers, "seconds", r.ended.Sub(r.began).Seconds()), "equal", slog.LevelInfo
+	log, result, level := c.log.With(logfield.Shard(r.shard.String()), "peers", r.peers, "seconds", r.ended.Sub(r.began).Seconds()), "equal", slog.LevelInfo
 	switch {
 	case r.err != nil:
 		log, result, level = log.With("error", r.err.Error()), "failed", slog.LevelWarn

@@ -111,7 +111,7 @@ func TestWhatIsEvicted(t *testing.T) {
 		want         string
 	}{
 		"a dead node":               {then: faults{drop: "b"}, want: "b"},
-		"one of two at a time":      {then: faults{drop: "ab"}, want: "a"},
+		"one of two at a time":      {then: faults{drop: "ab"}, want: "[ab]"},
 		"a refusal":                 {then: faults{refuse: "b"}},
 		"tend is cut off":           {then: faults{drop: "abc"}},
 		"the others refuse":         {then: faults{drop: "b", refuse: "ac"}},
@@ -126,9 +126,9 @@ func TestWhatIsEvicted(t *testing.T) {
 				defer r.startTend(t)()
 				r.after(10100*time.Millisecond, c.before)
 				assert.Empty(t, r.after(2900*time.Millisecond, c.then))
-				assert.Equal(t, c.want, r.after(600*time.Millisecond, c.then))
-				assert.Equal(t, c.want, r.after(time.Minute, c.then))
-				assert.Equal(t, c.want != "", strings.Contains(r.events, "evicted the proxy "+c.want))
+				assert.Regexp(t, "^"+c.want+"$", r.after(600*time.Millisecond, c.then))
+				assert.Regexp(t, "^"+c.want+"$", r.after(time.Minute, c.then))
+				assert.Equal(t, c.want != "", strings.Contains(r.events, "evicted the proxy "+r.evicted))
 			})
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
@@ -82,7 +83,7 @@ func (r reporter) runLocked(ctx context.Context, do Operation) error {
 		r.event(lasting, "Failed", err.Error())
 		// After a signal, the report may be that of the Job which holds the lock.
 		if ctx.Err() != nil {
-			r.Log.Error(err.Error())
+			r.Log.Error(err.Error(), logfield.Error(err))
 			return err
 		}
 		r.write(lasting, Report{At: time.Now(), Error: err.Error()})
@@ -96,14 +97,14 @@ func (r reporter) runLocked(ctx context.Context, do Operation) error {
 func (r reporter) event(ctx context.Context, outcome, message string) {
 	reason := strings.ToUpper(r.Name[:1]) + r.Name[1:] + outcome
 	if err := r.client.Event(ctx, outcome == "Failed", reason, message); err != nil {
-		r.Log.Warn(err.Error())
+		r.Log.Warn(err.Error(), logfield.Error(err))
 	}
 }
 
 func (r reporter) write(ctx context.Context, report Report) {
 	err := r.client.UpdateConfigMap(ctx, r.Object, func(data map[string]string) { report.Write(data, r.Name) })
 	if err != nil {
-		r.Log.Warn(err.Error())
+		r.Log.Warn(err.Error(), logfield.Error(err))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // Tracker follows the Jobs that report into one ConfigMap.
@@ -63,7 +64,7 @@ func (t *Tracker) Follow(ctx context.Context, f Following) error {
 		err := f.List(ctx)
 		f.Failed.WithLabelValues("list").Set(one(err != nil))
 		if err != nil && ctx.Err() == nil {
-			t.Log.Error(err.Error())
+			t.Log.Error(err.Error(), logfield.Error(err))
 		}
 		select {
 		case <-ctx.Done():

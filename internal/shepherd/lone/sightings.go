@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
@@ -45,7 +46,7 @@ func (w *Watch) sight(collection string, r refusal) {
 	s, known := w.sightings[collection]
 	if !known {
 		s.calm = w.calm.lastOf(collection)
-		w.options.Log.Warn("the server has given up all but one of the Active replicas of a shard", "collection", collection, "shard", r.shard)
+		w.options.Log.Warn("the server has given up all but one of the Active replicas of a shard", logfield.ShardOf(collection, r.shard))
 	}
 	s.shard, s.at = r.shard, time.Now()
 	s.activeHere = ownState(r.listed, r.shard) == clusterapi.Active

@@ -116,9 +116,9 @@ func (w *Watch) update(change func()) {
 		case p.lost.Equal(before):
 			continue
 		case before.IsZero():
-			w.options.Log.Warn("a peer is lost, so new connections to it fail at once", "peer", pod)
+			w.options.Log.Warn("a peer is lost, so new connections to it fail at once", "pod", pod)
 		default:
-			w.options.Log.Info("a lost peer answers again", "peer", pod, "after", now.Sub(before).Round(time.Second).String())
+			w.options.Log.Info("a lost peer answers again", "pod", pod, "after", now.Sub(before).Round(time.Second).String())
 		}
 		rounds.Wake(w.changed)
 	}

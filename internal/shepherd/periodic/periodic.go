@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
@@ -96,10 +97,10 @@ func (s Service) report(ctx context.Context, notes, before []protocol.Note) erro
 		switch {
 		case slices.Contains(before, n):
 		case n.Warning:
-			s.Log.WarnContext(ctx, n.Text, "reason", n.Reason)
+			s.Log.WarnContext(ctx, n.Text, "reason", n.Reason, logfield.In(n.Text), "error", n.Text)
 			_ = s.Event(ctx, true, n.Reason, n.Text) // the log has it
 		default:
-			s.Log.InfoContext(ctx, n.Text, "reason", n.Reason)
+			s.Log.InfoContext(ctx, n.Text, "reason", n.Reason, logfield.In(n.Text))
 		}
 	}
 	return s.Store.UpdateState(ctx, func(data map[string]string) { protocol.SetList(data, protocol.KeyNotesPrefix+s.Name, notes) })

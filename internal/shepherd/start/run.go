@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
@@ -159,9 +160,9 @@ func (r *runner) say(d protocol.StartDecision, f Facts) {
 		log = log.With("unreadable", err.Error())
 	}
 	if d.Verdict.Waits() || f.API != nil {
-		log.Warn(d.Why)
+		log.Warn(d.Why, logfield.In(d.Why))
 	} else {
-		log.Info(d.Why)
+		log.Info(d.Why, logfield.In(d.Why))
 	}
 	r.last, r.said = d, r.now()
 }
@@ -198,7 +199,7 @@ func (r *runner) prepare(ctx context.Context, d protocol.StartDecision, s Situat
 		return nil
 	}
 	if err := expire(r.options.Log, r.options.Storage, r.now(), r.options.SetAsideKeep); err != nil {
-		r.options.Log.Warn(err.Error()) // the server can start all the same
+		r.options.Log.Warn(err.Error(), logfield.Error(err)) // the server can start all the same
 	}
 	if r.starts == 0 {
 		starts, err := Count(r.options.Storage, s.Claim.Starts)

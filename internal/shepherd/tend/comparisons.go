@@ -8,6 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -32,7 +33,8 @@ func (l *loop) compareReplicas(ctx context.Context, p topology.ClusterState, beg
 		return
 	}
 	if err := l.storeComparisons(ctx, *l.comparisons); err != nil {
-		l.reporter.say(ctx, subject{aboutState, consistency.Key}, slog.LevelWarn, "storing the comparisons of replicas: "+err.Error())
+		l.reporter.say(ctx, subject{aboutState, consistency.Key}, slog.LevelWarn, "storing the comparisons of replicas: "+err.Error(),
+			logfield.Error(err))
 		return
 	}
 	l.reporter.over(ctx, subject{aboutState, consistency.Key}, "the comparisons of replicas are stored again")

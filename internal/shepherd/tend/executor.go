@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
@@ -99,7 +100,7 @@ func (e *executor) attempt(ctx context.Context, b *backoff[subject], s subject, 
 	b.failed(s, time.Now())
 	err := change()
 	if err != nil && ctx.Err() == nil {
-		e.reporter.say(ctx, s, slog.LevelWarn, what+": "+err.Error())
+		e.reporter.say(ctx, s, slog.LevelWarn, what+": "+err.Error(), logfield.In(what), logfield.Error(err))
 	}
 	return err == nil
 }

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // eventsWaiting is the number of Events that may wait to be written. It is several times what one observation writes.
@@ -48,7 +50,7 @@ func (o *outbox) write(ctx context.Context) {
 				o.lost.Inc()
 			}
 			if err != nil && !failing {
-				o.log.WarnContext(ctx, "writing an Event: "+err.Error())
+				o.log.WarnContext(ctx, "writing an Event: "+err.Error(), logfield.Error(err))
 			}
 			failing = err != nil
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -27,6 +28,7 @@ type reporter struct {
 	reported  map[string]reportedNote // by keyOf
 	drains    map[clusterapi.PeerID]*drain
 	rebalance *rebalance
+	emptied   bool
 }
 
 func newReporter(o Options) (*reporter, error) {
@@ -61,10 +63,18 @@ func (r *reporter) over(ctx context.Context, s subject, text string, attributes 
 
 // record logs something that happened and has an Event written.
 func (r *reporter) record(ctx context.Context, level slog.Level, reason, text string) {
-	r.log.Log(ctx, level, text, "reason", reason)
+	r.log.Log(ctx, level, text, "reason", reason, logfield.In(text))
 	if r.outbox.events != nil {
 		r.outbox.put(event{level >= slog.LevelWarn, reason, text})
 	}
+}
+
+// recordEmptiedState reports it once, even if the state cannot be written again. The text is "" for a state that is not empty.
+func (r *reporter) recordEmptiedState(ctx context.Context, text string) {
+	if text != "" && !r.emptied {
+		r.record(ctx, slog.LevelWarn, decide.StateEmptied, text)
+	}
+	r.emptied = text != ""
 }
 
 // notesReported is the number of notes of one reason that are reported one by one. One cause, such as a full peer, can
@@ -151,7 +161,7 @@ func (r *reporter) reportMore(ctx context.Context, reason string, more int, leve
 func (r *reporter) forgetNotes(ctx context.Context, current map[string]decide.Note) {
 	for _, key := range slices.Sorted(maps.Keys(r.reported)) {
 		if _, still := current[key]; !still {
-			r.log.InfoContext(ctx, "resolved: "+r.reported[key].text)
+			r.log.InfoContext(ctx, "resolved: "+r.reported[key].text, logfield.In(r.reported[key].text))
 			delete(r.reported, key)
 		}
 	}

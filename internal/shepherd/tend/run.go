@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
@@ -53,14 +54,15 @@ type loop struct {
 	pods     map[clusterapi.PeerID]string
 
 	// What follows from several observations.
-	history    decide.History
-	conditions conditions
-	guard      guardState
-	lag        lagDetector
-	transfers  map[transferKey]watched
-	ongoing    []*ongoingMove
-	targets    *failedTargets
-	comparer   *consistency.Comparer
+	history       decide.History
+	conditions    conditions
+	guard         guardState
+	lag           lagDetector
+	transfers     map[transferKey]watched
+	ongoing       []*ongoingMove
+	targets       *failedTargets
+	snapshotWaits snapshotWaits
+	comparer      *consistency.Comparer
 	// comparisons is nil until the ConfigMap has been read.
 	comparisons *consistency.State
 }
@@ -69,9 +71,10 @@ func newLoop(options Options) (l *loop, err error) {
 	o := options.withDefaults()
 	l = &loop{
 		options: o, observer: &topology.Observer{Timeout: o.Timeout},
-		conditions: conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.minInterval()}},
-		guard:      guardState{allows: act.Confirm[string]{Needed: o.Confirm}},
-		targets:    newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff),
+		conditions:    conditions{confirm: act.Confirm[condition]{Needed: o.Confirm, For: o.minInterval()}},
+		guard:         guardState{allows: act.Confirm[string]{Needed: o.Confirm}},
+		targets:       newFailedTargets(o.MaxBackoff, avoidFor*o.MaxBackoff),
+		snapshotWaits: snapshotWaits{},
 	}
 	if l.reporter, err = newReporter(o); err != nil {
 		return nil, fmt.Errorf("registering metrics: %w", err)
@@ -104,6 +107,7 @@ func (l *loop) reconcile(ctx context.Context) time.Duration {
 	if err != nil {
 		return l.onAPIError(ctx, err)
 	}
+	l.reporter.recordEmptiedState(ctx, l.snapshot.EmptiedState())
 	d := decide.Next(l.snapshot, p, l.history, l.options.Settings)
 	d.Notes = append(d.Notes, l.quietNotes(p, d.Goal.Leaving)...)
 	defer l.publish(ctx, d, p.At) // last, so that it delays no change
@@ -234,7 +238,7 @@ func (l *loop) onAPIError(ctx context.Context, err error) time.Duration {
 	l.reporter.metrics.failures.WithLabelValues(targetKubernetes).Inc()
 	l.conditions.onAPIError()
 	l.lag = lagDetector{}
-	l.reporter.say(ctx, subject{aboutLoop, targetKubernetes}, slog.LevelWarn, err.Error())
+	l.reporter.say(ctx, subject{aboutLoop, targetKubernetes}, slog.LevelWarn, err.Error(), logfield.Error(err))
 	l.reconcileGuard(ctx, decide.ClosedGuard(l.guard.last, err), time.Now())
 	return l.executor.retries.failed(subject{aboutLoop, targetKubernetes}, time.Now())
 }

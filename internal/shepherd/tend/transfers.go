@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -159,7 +160,7 @@ func (l *loop) abortStuck(ctx context.Context, p topology.ClusterState) {
 			continue
 		}
 		if l.executor.abort(ctx, p, key) {
-			l.options.Log.WarnContext(ctx, "aborted a transfer", "shard", shard.String(), "from", key.from, "to", key.to, "why", why)
+			l.options.Log.WarnContext(ctx, "aborted a transfer", logfield.Shard(shard.String()), "from", key.from, "to", key.to, "why", why)
 		}
 	}
 }

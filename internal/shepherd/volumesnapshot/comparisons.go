@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -31,7 +32,7 @@ func (c Client) compared(ctx context.Context, o TakeOptions) error {
 	}
 	// Only a person resolves a difference, so waiting would not help.
 	for _, difference := range state.Differences {
-		o.Log.Warn(fmt.Sprintf("the replicas of shard %s differ; %s", difference.Shard, mayKeepEither))
+		o.Log.Warn(fmt.Sprintf("the replicas of shard %s differ; %s", difference.Shard, mayKeepEither), logfield.Shard(difference.Shard.String()))
 	}
 	return nil
 }

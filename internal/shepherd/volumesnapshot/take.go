@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -68,7 +69,7 @@ func (c Client) Take(ctx context.Context, o TakeOptions) (Set, error) {
 		if !errors.Is(err, errMoved) || attempt == attempts || ctx.Err() != nil {
 			return Set{}, err
 		}
-		o.Log.Warn("beginning again: " + err.Error())
+		o.Log.Warn("beginning again: "+err.Error(), logfield.Error(err))
 	}
 }
 
@@ -128,7 +129,7 @@ func (c Client) awaitRest(ctx context.Context, o TakeOptions, again bool) (cut C
 		var err error
 		if cut, claims, err = c.look(ctx, o); err == nil {
 			if err = c.compared(ctx, o); err != nil && time.Now().After(halfway) {
-				o.Log.Warn(err.Error() + "; " + mayKeepEither)
+				o.Log.Warn(err.Error()+"; "+mayKeepEither, logfield.Error(err))
 				return nil
 			}
 		}
@@ -137,7 +138,7 @@ func (c Client) awaitRest(ctx context.Context, o TakeOptions, again bool) (cut C
 		}
 		if err != nil && err.Error() != said {
 			said = err.Error()
-			o.Log.Info("waiting for a cluster at rest: " + said)
+			o.Log.Info("waiting for a cluster at rest: "+said, logfield.Error(err))
 		}
 		return err
 	})

@@ -73,7 +73,7 @@ func (w *watcher) tellCertificates(ctx context.Context) {
 		return
 	}
 	if report.Problem != "" {
-		w.options.Log.Error("the server cannot use its new certificate: " + report.Problem)
+		w.options.Log.Error("the server cannot use its new certificate: "+report.Problem, "error", report.Problem)
 	}
 	if w.tell(ctx, protocol.AnnotationCertificates, text) {
 		w.certificates.text = text

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -144,10 +145,10 @@ func (w *watcher) deactivate(ctx context.Context, p topology.ClusterState, name 
 
 func (w *watcher) deactivateDummy(ctx context.Context, p topology.ClusterState, d dummy, twin clusterapi.PeerID) {
 	if err := w.deactivate(ctx, p, d.name, d.peer, twin); err != nil {
-		w.options.Log.Warn("getting a damaged replica marked Dead", "shard", d.name.String(), "error", err.Error())
+		w.options.Log.Warn("getting a damaged replica marked Dead", logfield.Shard(d.name.String()), "error", err.Error())
 		return
 	}
-	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", "shard", d.name.String())
+	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", logfield.Shard(d.name.String()))
 }
 
 // abortTransfersFrom ends the transfers from a replica that will never send: a Dummy, or one on a lost peer.
@@ -164,7 +165,7 @@ func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterStat
 			continue
 		}
 		if err := client.AbortTransfer(ctx, name.Collection, name.Shard, t.From, t.To); err != nil {
-			w.options.Log.Warn("aborting a transfer from a damaged or lost replica", "shard", name.String(), "error", err.Error())
+			w.options.Log.Warn("aborting a transfer from a damaged or lost replica", logfield.Shard(name.String()), "error", err.Error())
 		}
 	}
 }
@@ -179,7 +180,7 @@ func (w *watcher) reconcileDummy(ctx context.Context, p topology.ClusterState, n
 	if decision.outdated && !d.outdated {
 		file := path.Join(w.options.Storage, preservedDir, name, outdatedFile)
 		if err := os.WriteFile(file, nil, 0o600); err != nil {
-			w.options.Log.Warn("recording that a damaged replica may miss writes", "shard", name, "error", err.Error())
+			w.options.Log.Warn("recording that a damaged replica may miss writes", logfield.Shard(name), "error", err.Error())
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, deactivateTimeout)
@@ -204,7 +205,7 @@ func (w *watcher) redirectTransfers(ctx context.Context, p topology.ClusterState
 			continue
 		}
 		if err := client.ReplicateShard(ctx, d.name.Collection, d.name.Shard, twin, t.To, "wal_delta"); err != nil {
-			w.options.Log.Warn("redirecting a transfer from a damaged replica to its twin", "shard", d.name.String(), "error", err.Error())
+			w.options.Log.Warn("redirecting a transfer from a damaged replica to its twin", logfield.Shard(d.name.String()), "error", err.Error())
 		}
 	}
 }

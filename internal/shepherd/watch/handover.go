@@ -9,6 +9,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
@@ -35,10 +36,11 @@ func (w *watcher) handOver(ctx context.Context, c StopCase, v StopVerdict) {
 		return
 	}
 	if err := w.transferTo(ctx, c.Self.Peer, successor.ID); err != nil {
-		w.options.Log.Warn(fmt.Sprintf("stopping without a handover to %s, so the other peers elect a leader: %v", successor, err))
+		w.options.Log.Warn(fmt.Sprintf("stopping without a handover to %s, so the other peers elect a leader: %v", successor, err),
+			logfield.Peer(successor), logfield.Error(err))
 		return
 	}
-	w.options.Log.Info("handed the leadership over to " + successor.String())
+	w.options.Log.Info("handed the leadership over to "+successor.String(), logfield.Peer(successor))
 }
 
 // transferTo sends the request once, and waits until the own server follows the successor.

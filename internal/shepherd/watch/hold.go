@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -228,7 +229,7 @@ func (w *watcher) countStop(ctx context.Context, claim kube.Claim, reason Reason
 		err = errors.Join(err, w.options.Kubernetes.AnnotateClaim(ctx, w.ordinal, annotations))
 	}
 	if err != nil {
-		w.options.Log.Warn("could not record the stop: " + err.Error())
+		w.options.Log.Warn("could not record the stop: "+err.Error(), logfield.Error(err))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
@@ -39,7 +40,7 @@ func (w *watcher) look(ctx context.Context) {
 	w.mu.Unlock()
 	if !reflect.DeepEqual(next, progress) {
 		if err := writeProgress(w.options.Shared, next); err != nil {
-			w.options.Log.Warn(err.Error())
+			w.options.Log.Warn(err.Error(), logfield.Error(err))
 		}
 	}
 	w.tellReadiness(before.readiness, readiness)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lostpeers"
@@ -27,7 +28,7 @@ func (w *watcher) deactivateLost(ctx context.Context) {
 	due := slices.DeleteFunc(w.lostPeers.Lost(), func(lost lostpeers.Lost) bool { return !overdue(lost, time.Now()) })
 	for _, lost := range due {
 		if err := w.deactivateReplicasOf(ctx, lost); err != nil && ctx.Err() == nil {
-			w.options.Log.Warn("getting the replicas of a lost peer marked Dead", "peer", w.options.Names.Pod(lost.Ordinal), "error", err.Error())
+			w.options.Log.Warn("getting the replicas of a lost peer marked Dead", "pod", w.options.Names.Pod(lost.Ordinal), "error", err.Error())
 		}
 	}
 	if len(due) > 0 {
@@ -95,7 +96,7 @@ func (w *watcher) deactivateAll(ctx context.Context, c lostCase, lost topology.M
 			continue
 		}
 		w.options.Log.Info("the replica of a lost peer is marked Dead, so that it returns by a delta",
-			"collection", name.Collection, "shard", name.String(), "peer", w.options.Names.Pod(lost.Ordinal))
+			logfield.Shard(name.String()), logfield.Peer(lost.ID))
 	}
 	return failure
 }

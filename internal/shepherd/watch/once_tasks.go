@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
@@ -46,7 +47,7 @@ func (w *watcher) doOnceTasks(ctx context.Context) {
 func (w *watcher) mark(ctx context.Context, claim kube.Claim, seen snapshot, ready bool) bool {
 	annotations, problem := Marks(claim, seen.self.Peer, seen.picture, ready)
 	if problem != "" && problem != w.tasks.problem {
-		w.options.Log.Error(problem)
+		w.options.Log.Error(problem, logfield.Peer(seen.self.Peer))
 	}
 	w.tasks.problem = problem
 	if len(annotations) > 0 {

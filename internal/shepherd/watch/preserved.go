@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
@@ -49,10 +50,10 @@ func (w *watcher) reconcilePreserved(ctx context.Context) {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(root, replica)); err != nil {
-			w.options.Log.Warn("deleting the preserved files of a replica", "shard", replica, "error", err.Error())
+			w.options.Log.Warn("deleting the preserved files of a replica", logfield.Shard(replica), "error", err.Error())
 			continue
 		}
-		w.options.Log.Info("deleted the preserved files of a replica", "shard", replica)
+		w.options.Log.Info("deleted the preserved files of a replica", logfield.Shard(replica))
 	}
 }
 

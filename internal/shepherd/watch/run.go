@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lostpeers"
@@ -165,7 +166,7 @@ func newWatcher(options Options) (*watcher, error) {
 	progress, err := readProgress(o.Shared)
 	if err != nil {
 		// Start without progress; at worst the pod is not ready for a while.
-		o.Log.Warn(err.Error())
+		o.Log.Warn(err.Error(), logfield.Error(err))
 	}
 	w.progress = progress
 	w.forgetStop() // that of an earlier sidecar: the server asks again

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -33,7 +34,7 @@ func (w *watcher) tellSpace(ctx context.Context) {
 	w.space.measured = time.Now()
 	free, size, err := w.options.Space(w.options.Storage)
 	if err != nil {
-		w.options.Log.Warn(err.Error())
+		w.options.Log.Warn(err.Error(), logfield.Error(err))
 		return
 	}
 	if w.space.known && !changed(free, w.space.written, size) {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
 // StopFile is the name of the file in the shared directory by which a stop is held, or allowed, also if the sidecar has
@@ -20,7 +22,7 @@ func (w *watcher) tellServer(s *stop, at time.Time, why Reason) {
 		return
 	}
 	if err := replaceFile(filepath.Join(w.options.Shared, StopFile), []byte(text)); err != nil {
-		w.options.Log.Warn("telling the server when it can stop: " + err.Error())
+		w.options.Log.Warn("telling the server when it can stop: "+err.Error(), logfield.Error(err))
 		return
 	}
 	s.written = text
@@ -30,7 +32,7 @@ func (w *watcher) tellServer(s *stop, at time.Time, why Reason) {
 func (w *watcher) forgetStop() {
 	w.stop = nil
 	if err := os.Remove(filepath.Join(w.options.Shared, StopFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		w.options.Log.Warn("ending a stop: " + err.Error())
+		w.options.Log.Warn("ending a stop: "+err.Error(), logfield.Error(err))
 	}
 }
 
