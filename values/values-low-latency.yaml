@@ -6,6 +6,8 @@
 collection:
   # Each of three peers then has every shard, and asks no other peer. That takes half as much memory and disk again.
   replicationFactor: 3
+  # The server drops cold vectors from the page cache after each merge, so the next searches would read from the disk.
+  vectorsMemory: cached
 
 hnsw:
   m: 16

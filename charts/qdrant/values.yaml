@@ -90,9 +90,8 @@ imagePullSecrets: []
 # Use at least 3: consensus needs a majority of the peers, so 3 is the smallest cluster that survives the loss of one.
 # With shepherd, a peer is drained before it leaves, and a new peer receives its share of the shards. Without shepherd,
 # move the replicas off the leaving peers before you lower the number (docs/operations/scale.md).
-# null: an upgrade keeps the number that the cluster has, for example if you use `kubectl scale` or an autoscaler that is
-# not part of this chart. A new release then starts with 3. With `autoscaling`, this is only the size of a new release,
-# within the bounds of the autoscaler; 0 still stops the server.
+# With `autoscaling.enabled`, this is only the size of a new release, within the bounds of the autoscaler; 0 still stops
+# the server. null is like `autoscaling.external` with 3, but Helm drops a null when it reuses values, so prefer that.
 # @type: integer|null
 # @min: 0
 # @max: 100
@@ -141,6 +140,10 @@ collection:
   # -- Shepherd adds replicas to a collection, also an existing one, whose writes would need all its replicas and so fail
   # in every restart. It adds them where they fit, up to `replicationFactor`. See docs/operations/scale.md.
   spareReplicas: false
+  # -- Collections that get no spare replicas. Those that they have stay until you set `rebalance.dropSurplus`.
+  # @type: []string
+  # @pattern: ^[^,]+$
+  spareReplicasExcept: []
   # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
   # writes fail sooner when peers are down.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it
@@ -1400,6 +1403,16 @@ tls:
     # -- API group of the issuer.
     # @type: name
     issuerGroup: cert-manager.io
+    # -- Common name of the certificate, for an issuer that requires one, as Vault does by default. null: none.
+    # @type: string|null
+    # @pattern: ^.{1,64}$
+    commonName: null
+    # -- Renew when this share of the lifetime is left, instead of at `tls.renewBefore`. Set it for an issuer that can
+    # shorten the lifetime, as Vault does. Needs cert-manager 1.16.
+    # @type: integer|null
+    # @min: 1
+    # @max: 99
+    renewBeforePercentage: null
   # -- How long a certificate of shepherd or cert-manager is valid: 1h to 365d.
   # @type: duration
   lifetime: 90d
@@ -1531,6 +1544,9 @@ resources:
 autoscaling:
   # -- Create the HorizontalPodAutoscaler. Upgrades then keep the current number of pods.
   enabled: false
+  # -- Somebody else sets the number of pods, such as KEDA or `kubectl scale`, so upgrades keep the current one.
+  # `replicas` is then only the size of a new release.
+  external: false
   # -- Minimum number of pods.
   # @min: 1
   minReplicas: 3

@@ -43,7 +43,7 @@ unless it has a meaning.
 
 {{/*
 Maps the keys of earlier releases. Their successors are null in values.yaml and get their defaults here, because a template cannot
-tell a default from the same value that the user has set.
+tell a default from the same value that the user has set. A key that wins overrides its successor, which a profile may have set.
 */}}
 {{- define "qdrant.values.deprecated" -}}
 {{- $all := .root.Values -}}
@@ -52,7 +52,7 @@ tell a default from the same value that the user has set.
 {{- $conflict := "%s: is deprecated, and differs from %s; remove it, or set it to null if the release still has it" -}}
 {{- $memory := dict "true" "cold" "false" "cached" -}}
 {{- range list
-  (dict "old" "collection.vectorsOnDisk" "new" "collection.vectorsMemory" "words" $memory)
+  (dict "old" "collection.vectorsOnDisk" "new" "collection.vectorsMemory" "words" $memory "wins" true)
   (dict "old" "collection.payloadOnDisk" "new" "collection.payloadMemory" "words" $memory "default" "cold")
   (dict "old" "hnsw.onDisk" "new" "hnsw.memory" "words" $memory "default" "cached")
   (dict "old" "tls.enabled" "new" "tls.mode" "words" (dict "true" "strict" "false" "none") "default" "none")
@@ -70,7 +70,7 @@ tell a default from the same value that the user has set.
 {{- if not (kindIs "invalid" $value) -}}
 {{- if .words -}}{{- $value = get .words (toString $value) -}}{{- end -}}
 {{- $notes = append $notes (printf "%s: set %s=%v%s" .old .new $value (empty .quota | ternary "" " and quotas.enabled")) -}}
-{{- if and (not (kindIs "invalid" $set)) (ne (toString $set) (toString $value)) -}}
+{{- if and (not .wins) (not (kindIs "invalid" $set)) (ne (toString $set) (toString $value)) -}}
 {{- $conflicts = append $conflicts (printf $conflict .old .new) -}}
 {{- end -}}
 {{- $_ := set $to (last $new) $value -}}

@@ -86,3 +86,17 @@ func TestTheDefaultInstallationHasTheLightGraph(t *testing.T) {
 	assert.Subset(t, graph, map[string]any{"m": json.Number("16"), "ef_construct": json.Number("64")})
 	assert.NotContains(t, o.Notes, "hnsw_ef")
 }
+
+func TestWhichProfilesKeepTheirVectorsCached(t *testing.T) {
+	t.Parallel()
+	onDisk := func(values string, profiles chart.Option) any {
+		value, _ := chart.At(chart.Render(t, values, profiles).Config(t), "storage.collection.vectors.on_disk")
+		return value
+	}
+	assert.Equal(t, false, onDisk("", chart.DefaultInstallation()))
+	assert.Equal(t, true, onDisk("collection: {vectorsMemory: cold}", chart.DefaultInstallation()))
+	assert.Equal(t, true, onDisk("collection: {vectorsOnDisk: true}", chart.DefaultInstallation()), "an earlier spelling")
+	for _, profile := range []string{"values-prod.yaml", "values-large.yaml", "values-low-memory.yaml"} {
+		assert.Equal(t, true, onDisk("shepherd: {image: {repository: r}}", chart.Over(chart.Layers(profile)...)), profile)
+	}
+}
