@@ -31,7 +31,7 @@ func (w *Watch) check(ctx context.Context, collection string) {
 	if !refused || second.shard != first.shard {
 		return
 	}
-	switch decide(allGone, exempt) {
+	switch decide(w.standingWith(allGone, exempt)) {
 	case letRun:
 	case recordOnly:
 		w.recordAll()
@@ -40,6 +40,18 @@ func (w *Watch) check(ctx context.Context, collection string) {
 			"without the consensus", collection, first.shard))
 		w.recordAll()
 	}
+}
+
+// standingWith also remembers that the server has survived its peers.
+func (w *Watch) standingWith(allGone, exempt bool) standing {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.survivor = w.survivor || allGone
+	s := standing{allGone: allGone, survivor: w.survivor, exempt: exempt}
+	if !w.led.IsZero() {
+		s.ledFor = time.Since(w.led)
+	}
+	return s
 }
 
 // ask makes one read of a collection, unless no refusal would count.

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -27,12 +28,28 @@ const (
 	fenceAndRecord
 )
 
-// decide takes whether all other peers are gone on which the server lists the shard as Active.
-func decide(allGone, exempt bool) action {
+// standing is what counts beside a refusal.
+type standing struct {
+	// allGone is true if all other peers are gone on which the server lists the shard as Active.
+	allGone bool
+	// survivor is true if they were, since the server has been refusing. ledFor is how long it has known a leader.
+	survivor bool
+	ledFor   time.Duration
+	// exempt is true if an operator has lifted the fence.
+	exempt bool
+}
+
+// reportsPassIn is longer than the pause after which a server repeats its reports of the replicas that it has given up.
+const reportsPassIn = 15 * time.Second
+
+func decide(s standing) action {
 	switch {
-	case allGone: // nobody is left who could overwrite its writes
+	case s.allGone: // nobody is left who could overwrite its writes
 		return letRun
-	case exempt:
+	// Its reports are only in its memory. They make the peers that return recover from it, and a fence would leave them stale.
+	case s.survivor && s.ledFor < reportsPassIn:
+		return letRun
+	case s.exempt:
 		return recordOnly
 	default:
 		return fenceAndRecord

@@ -3,6 +3,7 @@ package lone
 import (
 	"encoding/json"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -11,10 +12,18 @@ import (
 
 func TestDecide(t *testing.T) {
 	t.Parallel()
-	assert.Equal(t, fenceAndRecord, decide(false, false))
-	assert.Equal(t, recordOnly, decide(false, true), "an operator has lifted the fence")
-	assert.Equal(t, letRun, decide(true, false), "all others are gone")
-	assert.Equal(t, letRun, decide(true, true))
+	for name, c := range map[string]struct {
+		standing
+		want action
+	}{
+		"a cut":                              {standing{}, fenceAndRecord},
+		"an operator has lifted the fence":   {standing{exempt: true}, recordOnly},
+		"all others are gone":                {standing{allGone: true, exempt: true}, letRun},
+		"they return":                        {standing{survivor: true, ledFor: 14 * time.Second}, letRun},
+		"its reports still do not get there": {standing{survivor: true, ledFor: 15 * time.Second}, fenceAndRecord},
+	} {
+		assert.Equal(t, c.want, decide(c.standing), name)
+	}
 }
 
 func TestTroubled(t *testing.T) {

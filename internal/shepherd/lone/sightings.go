@@ -87,11 +87,13 @@ func (w *Watch) record(until time.Time) {
 	w.options.Record.Add(spans...)
 }
 
-// settleSightings records them under a fence of either kind, until the server has ended. Without a fence, it forgets the old
-// ones.
+// settleSightings records them under a fence of either kind, until the server has ended, and at the end of a survivor, whose
+// reports end with it. Otherwise it forgets the old ones.
 func (w *Watch) settleSightings(fenced bool, now time.Time) {
+	w.survivor = w.survivor && len(w.sightings) > 0
+	survivorHasEnded := w.survivor && !w.ended.IsZero()
 	switch {
-	case !fenced:
+	case !fenced && !survivorHasEnded:
 		maps.DeleteFunc(w.sightings, func(_ string, s sighting) bool { return now.Sub(s.at) > askFor })
 	case w.ended.IsZero():
 		w.record(now)

@@ -31,6 +31,8 @@ const (
 	listEvery = 5 * time.Second
 	// mostCollections bounds a round until a refusal or a fence: the trouble can be a dead node, and last for hours.
 	mostCollections = 16
+	// mostChecks bounds the connections, and so the memory. It is more than the rounds of mostCollections can keep hanging.
+	mostChecks = 128
 )
 
 // Server is the sidecar's own; *clusterapi.Client implements it.
@@ -72,6 +74,12 @@ type Watch struct {
 	viewed time.Time
 	// ended is since when the server refuses connections; zero while it runs.
 	ended time.Time
+	// led is since when the server knows a leader; zero while it knows none.
+	led time.Time
+	// survivor is true from when all other replicas of a refused shard were gone, until no sighting is left.
+	survivor bool
+	// checks counts those that run.
+	checks int
 	// askUntil ends the rounds, and asked is when the last one began.
 	askUntil, asked time.Time
 	// collections have a write consistency factor of 2 or more. The next round begins at turn.
@@ -99,6 +107,12 @@ func (w *Watch) Observe(view clusterapi.Cluster) {
 	if w.view.Enabled && now.After(w.askUntil) {
 		w.calm.holdsForAll(now)
 	}
+	switch {
+	case view.Raft.Leader == 0:
+		w.led = time.Time{}
+	case w.led.IsZero():
+		w.led = now
+	}
 	w.view, w.viewed, w.ended = view, now, time.Time{}
 }
 
@@ -122,8 +136,7 @@ func (w *Watch) step(ctx context.Context) {
 	due := now.Before(w.askUntil) && now.Sub(w.asked) >= askEvery
 	if w.ended.IsZero() && (fenced || due) {
 		w.asked = now
-		all := fenced || len(w.sightings) > 0
-		w.requests.Go(func() { w.round(ctx, all) })
+		w.requests.Go(func() { w.round(ctx, fenced) })
 	}
 }
 
@@ -151,10 +164,13 @@ func (w *Watch) failed(err error) {
 	}
 }
 
-func (w *Watch) round(ctx context.Context, all bool) {
+func (w *Watch) round(ctx context.Context, fenced bool) {
 	w.list(ctx)
-	for _, collection := range w.nextCollections(all) {
-		w.requests.Go(func() { w.check(ctx, collection) })
+	for _, collection := range w.beginChecks(fenced) {
+		w.requests.Go(func() {
+			defer w.endCheck()
+			w.check(ctx, collection)
+		})
 	}
 }
 
@@ -183,15 +199,30 @@ func (w *Watch) list(ctx context.Context) {
 	slices.Sort(w.collections)
 }
 
-func (w *Watch) nextCollections(all bool) (next []string) {
+// beginChecks returns the collections whose turn it is. Under a fence, those with a sighting are recorded already.
+func (w *Watch) beginChecks(fenced bool) (next []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if all || len(w.collections) <= mostCollections {
-		return w.collections
+	most := mostChecks - w.checks
+	if !fenced && len(w.sightings) == 0 {
+		most = min(most, mostCollections)
 	}
-	for range mostCollections {
+	for range w.collections {
+		if len(next) >= most {
+			break
+		}
 		w.turn = (w.turn + 1) % len(w.collections)
-		next = append(next, w.collections[w.turn])
+		_, sighted := w.sightings[w.collections[w.turn]]
+		if !fenced || !sighted {
+			next = append(next, w.collections[w.turn])
+		}
 	}
+	w.checks += len(next)
 	return next
+}
+
+func (w *Watch) endCheck() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.checks--
 }

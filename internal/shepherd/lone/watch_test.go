@@ -30,7 +30,7 @@ type situation struct {
 	// factor and collections are 2 and 1 by default.
 	factor, collections int
 	// isolated is the other fence.
-	isolated, exempt, mainLoopBlocked bool
+	isolated, exempt, mainLoopBlocked, othersGone bool
 }
 
 // pod is the server and the fence.
@@ -128,7 +128,7 @@ func (p *pod) FenceAlone(string) {
 
 func (p *pod) Examine(_ context.Context, _ []int, within time.Duration) (allGone, exempt bool) {
 	<-time.After(within)
-	return false, p.now().exempt
+	return p.now().othersGone, p.now().exempt
 }
 
 // startSidecar returns the function that ends it.
@@ -199,6 +199,10 @@ func TestWhatIsAsked(t *testing.T) {
 		assert.Len(t, p.reads, 10*mostCollections)
 		assert.LessOrEqual(t, p.reads["c7"], 2)
 	})
+	withPod(t, "a bounded number at once under a fence", func(t *testing.T, p *pod) {
+		p.spend(2*time.Second, situation{leaderless: true, hangs: true, isolated: true, collections: 1000})
+		assert.Len(t, p.reads, mostChecks)
+	})
 	for name, s := range map[string]situation{
 		"nothing with a factor of 1":       {leaderless: true, refuses: true, factor: 1},
 		"nothing with two Active replicas": {leaderless: true, refuses: true, dead: 3},
@@ -237,6 +241,30 @@ func requireOneSpan(t *testing.T, p *pod, from, until time.Time) protocol.LoneSp
 	assert.WithinRange(t, span.From, from.Add(-marginBefore-writeCalmEvery-2*time.Second), from.Add(-marginBefore))
 	assert.WithinRange(t, span.Until, until, until.Add(2*marginAfter+time.Second))
 	return span
+}
+
+func TestTheLastSurvivor(t *testing.T) {
+	t.Parallel()
+	surviving := situation{leaderless: true, refuses: true, othersGone: true}
+	withPod(t, "gets its reports through when its peers return", func(t *testing.T, p *pod) {
+		p.spend(time.Minute, surviving)
+		p.spend(time.Minute, alone) // they load their collections
+		p.spend(12*time.Second, situation{refuses: true})
+		p.spend(time.Minute, situation{})
+		assert.Zero(t, p.fencedAt)
+		assert.Empty(t, p.record())
+
+		p.spend(3*time.Second, alone)
+		assert.NotZero(t, p.fencedAt, "it is no survivor any more")
+	})
+	withPod(t, "is recorded if it ends before", func(t *testing.T, p *pod) {
+		began := time.Now()
+		p.spend(time.Minute, surviving)
+		p.spend(3*time.Second, situation{ended: true})
+		require.Len(t, p.record(), 1)
+		assert.True(t, p.record()[0].From.Before(began))
+		assert.True(t, p.record()[0].Until.After(began.Add(time.Minute)))
+	})
 }
 
 func TestWhatIsRecorded(t *testing.T) {
