@@ -1545,7 +1545,7 @@ autoscaling:
   # -- Create the HorizontalPodAutoscaler. Upgrades then keep the current number of pods.
   enabled: false
   # -- Somebody else sets the number of pods, such as KEDA or `kubectl scale`, so upgrades keep the current one.
-  # `replicas` is then only the size of a new release.
+  # `replicas` is then the size of a new release, or of one that has no pod, and 0 still stops the servers.
   external: false
   # -- Minimum number of pods.
   # @min: 1

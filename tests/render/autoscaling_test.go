@@ -110,6 +110,8 @@ func TestAutoscalingLeavesTheCountOfPodsAsItIs(t *testing.T) {
 		"null, at a first installation":            {values: `replicas: null`, live: []metav1.Object{}, want: ptr.To[int32](3)},
 		"null, after kubectl scale":                {values: `replicas: null`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 5)}, want: ptr.To[int32](5)},
 		"external, at a first installation":        {values: `{replicas: 4, autoscaling: {external: true}}`, live: []metav1.Object{}, want: ptr.To[int32](4)},
+		"external, stopped":                        {values: `{replicas: 0, autoscaling: {external: true}}`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 5)}, want: ptr.To[int32](0)},
+		"external, started again":                  {values: `{replicas: 4, autoscaling: {external: true}}`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 0)}, want: ptr.To[int32](4)},
 		"external, no cluster":                     {values: `autoscaling: {external: true}`, want: nil},
 		"null, asleep":                             {values: `replicas: null`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 0)}, want: ptr.To[int32](0)},
 		"null, asleep under the autoscaler":        {values: `{replicas: null, autoscaling: {enabled: true}}`, live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 0)}, want: ptr.To[int32](0)},

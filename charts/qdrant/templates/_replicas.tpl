@@ -11,8 +11,9 @@ a cluster (leave the field out, for GitOps tools). If the StatefulSet was delete
 the number comes from the status of the autoscaler.
 */}}
 {{- define "qdrant.replicas" -}}
-{{- $given := not (or (kindIs "invalid" .Values.replicas) .Values.autoscaling.external) }}
-{{- if and $given (or (not .Values.autoscaling.enabled) (eq (int .Values.replicas) 0)) }}
+{{- $given := not (kindIs "invalid" .Values.replicas) }}
+{{- $autoscaled := or .Values.autoscaling.enabled .Values.autoscaling.external }}
+{{- if and $given (or (not $autoscaled) (eq (int .Values.replicas) 0)) }}
 {{- int .Values.replicas }}
 {{- else }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}

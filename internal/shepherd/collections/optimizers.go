@@ -13,6 +13,15 @@ import (
 // of a collection cancels its optimizations, and Qdrant 1.19.0 then brings back the points that were deleted since they began.
 // The error names all replicas that may be optimizing.
 func CheckNotOptimizing(ctx context.Context, peers clusterclient.Peers, name string) error {
+	return checkReplicas(ctx, peers, name, false)
+}
+
+// CheckIdle also fails for queued writes: they may be deletes, and may start an optimizer. It can fail for as long as clients write.
+func CheckIdle(ctx context.Context, peers clusterclient.Peers, name string) error {
+	return checkReplicas(ctx, peers, name, true)
+}
+
+func checkReplicas(ctx context.Context, peers clusterclient.Peers, name string, queueCounts bool) error {
 	var busy []error
 	err := peers.EachSettledReplica(ctx, name, func(peer *clusterapi.Client, shard clusterapi.ShardID) error {
 		status, err := peer.ReplicaStatus(ctx, name, shard)
@@ -23,6 +32,9 @@ func CheckNotOptimizing(ctx context.Context, peers clusterclient.Peers, name str
 		off := status.NoOptimizers && status.Status == "yellow"
 		if status.Optimizing() && !off {
 			busy = append(busy, fmt.Errorf("shard %d is optimizing at %s (%s)", shard, peer.URL(), status.Status))
+		}
+		if queueCounts && status.Queue.Length > 0 {
+			busy = append(busy, fmt.Errorf("shard %d has queued writes at %s", shard, peer.URL()))
 		}
 		return nil
 	})

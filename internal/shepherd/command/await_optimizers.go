@@ -63,5 +63,5 @@ func checkOptimizers(ctx context.Context, peers clusterclient.Peers, name string
 	if !slices.Contains(all, name) {
 		return wait.Permanent(fmt.Errorf("there is no collection %s; vector inspect lists them", name))
 	}
-	return collections.CheckNotOptimizing(ctx, peers, name)
+	return collections.CheckIdle(ctx, peers, name)
 }

@@ -316,6 +316,8 @@ func TestAwaitOptimizers(t *testing.T) {
 	replica.Status = "yellow"
 	assert.Regexp(t, "not within --timeout 0s.*shard 0 is optimizing", s.run(t, "", "await-optimizers live --timeout 0"))
 	assert.Contains(t, s.run(t, "", "await-optimizers missing"), "there is no collection missing")
+	s.Collections["d"].Replica(1).Queued = 1
+	assert.Contains(t, s.run(t, "", "await-optimizers d --timeout 0"), "shard 0 has queued writes")
 
 	passes := 0
 	s.On("^GET /collections ", func() {

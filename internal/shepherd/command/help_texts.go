@@ -68,7 +68,8 @@ load the new one within a week. After a stolen key, use --now.`,
 	"await-optimizers": {
 		`Run this before you change a collection's settings, and stop its deletes first: a change during an optimization
 brings deleted points back. It asks every replica, whereas the status green speaks for one of each shard. It exits
-with 1 unless all peers answer, all replicas are Active, and each is green, grey or without optimizers.`,
+with 1 unless all peers answer, and each replica is Active, has no queued writes, and is green, grey or without
+optimizers.`,
 		`  kubectl shepherd await-optimizers docs`,
 	},
 	"apply": {

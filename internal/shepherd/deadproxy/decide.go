@@ -16,7 +16,9 @@ const (
 	evictEvery = 5 * time.Minute
 )
 
-// proxy is a pod that is not being deleted.
+func inService(pod kube.Pod) bool { return pod.Ready && !pod.Deleting && pod.IP != "" }
+
+// proxy is a pod that is in its Service.
 type proxy struct {
 	pod   kube.Pod
 	count silence.Count

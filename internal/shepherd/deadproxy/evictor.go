@@ -72,7 +72,7 @@ func (e *Evictor) list(ctx context.Context) {
 	for _, pod := range pods {
 		i := slices.IndexFunc(known, func(p *proxy) bool { return p.pod.UID == pod.UID && p.pod.IP == pod.IP })
 		switch {
-		case pod.Deleting || pod.IP == "":
+		case !inService(pod):
 		case i >= 0:
 			e.proxies = append(e.proxies, known[i])
 		default:
@@ -122,9 +122,9 @@ func (e *Evictor) evict(ctx context.Context, pod kube.Pod) error {
 	if err != nil || !mayEvict(set, state[protocol.KeyProxyEvicted], time.Now()) {
 		return err
 	}
-	// The list can be seconds old, and the address of a proxy that was deleted since is silent too.
+	// The list can be seconds old, and the address of a proxy that was deleted or has ended since is silent too.
 	pods, err := e.Kubernetes.SelectPods(ctx, e.Selector)
-	if err != nil || !slices.ContainsFunc(pods, func(now kube.Pod) bool { return now.UID == pod.UID && !now.Deleting }) {
+	if err != nil || !slices.ContainsFunc(pods, func(now kube.Pod) bool { return now.UID == pod.UID && inService(now) }) {
 		return err
 	}
 	if still, _ := e.dead(); still.UID != pod.UID {

@@ -20,6 +20,8 @@ import (
 
 // faults name the proxies a, b and c by their letters.
 type faults struct {
+	// ended are not ready.
+	ended                 string
 	drop, refuse, deleted string
 	paused, budgetRefuses bool
 }
@@ -41,7 +43,7 @@ func (r *release) SelectPods(context.Context, string) (pods []kube.Pod, err erro
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, name := range []string{"a", "b", "c"} {
-		pods = append(pods, kube.Pod{Name: name, UID: name, IP: name, Deleting: strings.Contains(r.deleted+r.evicted, name)})
+		pods = append(pods, kube.Pod{Name: name, UID: name, IP: name, Ready: !strings.Contains(r.ended, name), Deleting: strings.Contains(r.deleted+r.evicted, name)})
 	}
 	return pods, nil
 }
@@ -117,6 +119,7 @@ func TestWhatIsEvicted(t *testing.T) {
 		"the others refuse":         {then: faults{drop: "b", refuse: "ac"}},
 		"a policy has always hit":   {before: faults{drop: "b"}, then: faults{drop: "b"}},
 		"a rollout has deleted it":  {then: faults{drop: "b", deleted: "b"}},
+		"it has ended":              {then: faults{drop: "b", ended: "b"}},
 		"shepherd is paused":        {then: faults{drop: "b", paused: true}},
 		"the budget allows no more": {then: faults{drop: "b", budgetRefuses: true}},
 	} {

@@ -27,7 +27,7 @@ func (l *loop) begin(ctx context.Context, p topology.ClusterState, moves []plan.
 	// The server tries again and again to recover the receiver of a failed move. That must not keep it from being dropped.
 	busy := slices.DeleteFunc(running(p, l.ongoing, l.quiet(p.At)), l.snapshot.Comparisons.Failed)
 	busy = slices.DeleteFunc(busy, func(transfer plan.Move) bool { return abortedBy(ready, transfer) })
-	for _, m := range act.Schedule(ready, busy, act.LimitsFor(l.options.Settings.Limit, p.Size())) {
+	for _, m := range act.Schedule(l.snapshotWaits.inTurn(ready), busy, act.LimitsFor(l.options.Settings.Limit, p.Size())) {
 		m.Method = l.executor.actor.MethodOf(ctx, p, m)
 		if l.awaitsSnapshot(ctx, p, m) {
 			continue

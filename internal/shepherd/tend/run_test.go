@@ -731,7 +731,7 @@ func TestAScaleInTheLastMomentIsSeen(t *testing.T) {
 		w.eventually("it is said", func() bool { return strings.Contains(w.logged(), "the StatefulSet has changed") })
 		w.calm()
 		assert.Empty(t, w.cluster.Changes())
-		assert.Equal(t, 1, strings.Count(w.logged(), "the StatefulSet has changed"))
+		assert.Equal(t, 1, strings.Count(w.logged(), `the StatefulSet has changed" error=`))
 	})
 }
 

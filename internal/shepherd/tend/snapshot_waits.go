@@ -2,6 +2,7 @@ package tend
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
@@ -21,7 +22,7 @@ type snapshotWait struct{ began, asked time.Time }
 
 // pauses reports whether the source of a move was found busy just now.
 func (w snapshotWaits) pauses(m plan.Move, now time.Time) bool {
-	return m.Why == plan.WhySpare && m.Kind == plan.ReplicateShard && now.Sub(w[m.Shard].asked) < askSourceEvery
+	return now.Sub(w.asked(m)) < askSourceEvery
 }
 
 // goesOn takes a shard whose source is busy, and reports whether its move still waits.
@@ -32,11 +33,21 @@ func (w snapshotWaits) goesOn(shard plan.ShardName, now time.Time) bool {
 	if !known {
 		wait.began = now
 	}
-	if now.Sub(wait.began) >= snapshotPatience {
-		delete(w, shard)
-		return false
-	}
 	wait.asked = now
 	w[shard] = wait
-	return true
+	return now.Sub(wait.began) < snapshotPatience
+}
+
+// inTurn puts the moves last whose sources were asked last, so that busy shards keep no other one from its five minutes.
+func (w snapshotWaits) inTurn(moves []plan.Move) []plan.Move {
+	slices.SortStableFunc(moves, func(a, b plan.Move) int { return w.asked(a).Compare(w.asked(b)) })
+	return moves
+}
+
+// asked is zero for a move that has never waited.
+func (w snapshotWaits) asked(m plan.Move) time.Time {
+	if m.Why != plan.WhySpare || m.Kind != plan.ReplicateShard {
+		return time.Time{}
+	}
+	return w[m.Shard].asked
 }

@@ -22,5 +22,9 @@ func TestAMoveWaitsFiveMinutesForASnapshot(t *testing.T) {
 	assert.False(t, waits.pauses(spare, began.Add(5*time.Second)))
 	assert.True(t, waits.goesOn(spare.Shard, began.Add(299*time.Second)))
 	assert.False(t, waits.goesOn(spare.Shard, began.Add(5*time.Minute)))
-	assert.Empty(t, waits)
+	assert.False(t, waits.goesOn(spare.Shard, began.Add(6*time.Minute)), "after a start that has failed")
+
+	other := spare
+	other.Shard.Shard = 1
+	assert.Equal(t, []plan.Move{drain, other, spare}, waits.inTurn([]plan.Move{spare, drain, other}))
 }
