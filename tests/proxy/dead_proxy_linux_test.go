@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -59,6 +60,8 @@ type lossyService struct {
 	listener *net.TCPListener
 	mu       sync.Mutex
 	accepted []*net.TCPConn
+	// closed is true once a client or a server has closed a connection.
+	closed atomic.Bool
 }
 
 func startLossyService(t *testing.T, to string) *lossyService {
@@ -71,21 +74,25 @@ func startLossyService(t *testing.T, to string) *lossyService {
 			s.mu.Lock()
 			s.accepted = append(s.accepted, client)
 			s.mu.Unlock()
-			go relayTo(t.Context(), client, to)
+			go s.relay(t.Context(), client, to)
 		}
 	}()
 	return s
 }
 
-// relayTo closes the client's connection only at the end of the test, as a dead node would not.
-func relayTo(ctx context.Context, client net.Conn, to string) {
+// relay closes the client's connection only at the end of the test, as a dead node would not.
+func (s *lossyService) relay(ctx context.Context, client net.Conn, to string) {
 	server, err := net.Dial("tcp", to)
 	if err != nil {
 		return
 	}
 	context.AfterFunc(ctx, func() { _, _ = client.Close(), server.Close() })
-	go func() { _, _ = io.Copy(server, client) }()
-	_, _ = io.Copy(client, server)
+	pass := func(to io.Writer, from io.Reader) {
+		_, _ = io.Copy(to, from)
+		s.closed.Store(true)
+	}
+	go pass(server, client)
+	pass(client, server)
 }
 
 func (s *lossyService) connections() []*net.TCPConn {
@@ -191,11 +198,10 @@ func TestIdleClientsOfThePageKeepTheirConnections(t *testing.T) {
 			t.Run(heading+" at "+name, func(t *testing.T) {
 				t.Parallel()
 				service, results := i.searchThrough(t, heading, to, "45000")
-				before := len(service.connections())
 				require.True(t, results.Scan())
 				assert.Equal(t, "hello", results.Text())
 				if heading != "JavaScript" { // it closes idle connections itself
-					assert.Len(t, service.connections(), before)
+					assert.False(t, service.closed.Load())
 				}
 			})
 		}

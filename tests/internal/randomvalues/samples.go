@@ -61,6 +61,8 @@ var samples = parse(map[string][]string{
 	"proxy.headers":                     {`{}`, `{X-Frame-Options: SAMEORIGIN, Referrer-Policy: ""}`},
 	"backup.exclude":                    {`[]`, `[a, "b *"]`},
 	"autoscaling.searchReplicas.except": {`[]`, `[a, "b c"]`},
+	"collection.spareReplicasExcept":    {`[]`, `[a, "b c"]`},
+	"tls.certManager.commonName":        {`null`, `q-qdrant`, `"0755"`},
 	"rebalance.untouched":               {`[]`, `[a, "b c"]`},
 
 	// The cluster of the tests has IPv4, and the usual range of node ports.
