@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # restore-without-shepherd.sh FOLDER ID COLLECTION URL... restores one collection of a backup with standard tools: mc,
-# aws or rclone, age, zstd, tar, jq, sha256sum and curl. docs/operations/restore.md explains the steps.
+# aws or rclone, age, zstd, tar, jq, sha256sum and curl. docs/reference/backup.md explains the steps.
 #
 #   FOLDER   ALIAS/BUCKET/PREFIX for mc, s3://BUCKET/PREFIX for aws, or REMOTE:BUCKET/PREFIX for rclone
 #   URL...   the REST address of every peer

@@ -1,4 +1,5 @@
-# AKS. Use it on top of values-prod.yaml, and after values-hardened.yaml, which turns the load balancer on:
+# AKS. Use it on top of values-recommended.yaml, or last on top of values-prod.yaml and its other profiles:
+#   helm install q charts/qdrant -f values/values-recommended.yaml -f values/values-aks.yaml
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-aks.yaml
 storageClass:
   provisioner: disk.csi.azure.com

@@ -1,4 +1,5 @@
-# EKS Auto Mode. Use it on top of values-prod.yaml, and after values-hardened.yaml, which turns the load balancer on:
+# EKS Auto Mode. Use it on top of values-recommended.yaml, or last on top of values-prod.yaml and its other profiles:
+#   helm install q charts/qdrant -f values/values-recommended.yaml -f values/values-eks-auto.yaml
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-eks-auto.yaml
 # Its node pools give a pod 24 hours to stop, so the default waits fit.
 storageClass:

@@ -1,4 +1,5 @@
-# GKE. Use it on top of values-prod.yaml, and after values-hardened.yaml, which turns the load balancer on:
+# GKE. Use it on top of values-recommended.yaml, or last on top of values-prod.yaml and its other profiles:
+#   helm install q charts/qdrant -f values/values-recommended.yaml -f values/values-gke.yaml
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-gke.yaml
 # Three peers claim 900 GiB. Raise the region's quota SSD_TOTAL_GB first: a new project often has 500 or less.
 storageClass:

@@ -1,7 +1,7 @@
 # Hardened production, for new installations: TLS, a proxy as the only way in, an internal load balancer, volume snapshots,
 # a shipped audit log, and three replicas of which each write needs two. Use it on top of values-prod.yaml:
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-hardened.yaml
-# docs/install.md says which parts an existing release can adopt.
+# values-recommended.yaml includes it. docs/configuration.md says which parts an existing release can adopt.
 # Requirements:
 # - a CSI driver with snapshots, and a default VolumeSnapshotClass (volumeSnapshots)
 # - a controller for load balancers; on AWS, the AWS Load Balancer Controller (loadBalancer)

@@ -1,7 +1,7 @@
 # High recall: a dense graph, and vectors in memory, because every search compares many of them. Use it alone, or on top
 # of another profile. The graph is that of values-prod.yaml.
 #   helm install q charts/qdrant -f values/values-high-recall.yaml
-# docs/performance.md says what it costs. It applies to new collections.
+# docs/benchmark/cluster.md says what it costs. It applies to new collections.
 collection:
   vectorsMemory: cached
 

@@ -1,7 +1,7 @@
 # Low memory: the vectors stay on disk, and searches use 8-bit copies of them in memory. Use it alone, or on top of
 # another profile:
 #   helm install q charts/qdrant -f values/values-low-memory.yaml
-# docs/performance.md says what it costs. It applies to new collections.
+# docs/benchmark/cluster.md says what it costs. It applies to new collections.
 collection:
   vectorsMemory: cold
   payloadMemory: cold

@@ -1,9 +1,7 @@
 # Production: three peers on three hosts. The cluster survives the loss of any one of them.
-# From a clone, `make install` builds shepherd's image and creates the keys. With an image in shepherd.image.repository:
-#   kubectl create secret generic qdrant-keys \
-#     --from-literal=api-key="$(openssl rand -hex 32)" --from-literal=read-only-api-key="$(openssl rand -hex 32)"
+# For a new installation, take values-recommended.yaml instead: it adds TLS, the proxy, a third replica and faster searches.
+# With the Secret qdrant-keys, and an image in shepherd.image.repository:
 #   helm install q charts/qdrant -f values/values-prod.yaml
-# For a new installation, add values-hardened.yaml: TLS, the proxy, a load balancer, volume snapshots and a third replica.
 # Backups are off until you configure a bucket: see docs/operations/backup.md.
 # Requirements, which `kubectl shepherd preflight` checks:
 # - the Prometheus operator (metrics.serviceMonitor, metrics.prometheusRule)

@@ -68,7 +68,7 @@ image:
   tag: null
   # -- Any later minor version than the supported ones, such as "1.20", to let `tag` have that one.
   # No suite has run it. Shepherd checks its features with the server, and stops those that fail
-  # (docs/operations/upgrade.md).
+  # (docs/operations/qdrant-version.md).
   # @type: string|null
   # @pattern: ^[0-9]+\.[0-9]+$
   allowUntestedMinor: null

@@ -39,7 +39,7 @@ func variants(t *testing.T) map[string]variant {
 storageClass: {name: NAMESPACE}
 persistence: {data: {storageClass: NAMESPACE}, snapshots: {storageClass: NAMESPACE}, audit: {enabled: true, storageClass: NAMESPACE}}`}
 	for _, name := range []string{
-		"values-aks", "values-eks-auto", "values-gke", "values-hardened", "values-large", "values-low-latency", "values-standby",
+		"values-aks", "values-eks-auto", "values-gke", "values-hardened", "values-large", "values-low-latency", "values-recommended", "values-standby",
 	} {
 		all[name] = variant{options: all[name].options, values: all["values-prod"].values}
 	}

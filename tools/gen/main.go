@@ -1,8 +1,8 @@
 // Command gen generates files. It writes the comments of the chart's values.yaml into values.schema.json and into the
 // table of the chart's README, the examples of client/vector into the README of that package, the reference of both
 // commands into docs/reference, and the supported versions of Qdrant from Chart.yaml into shepherd and into the other
-// files that name the newest one. With -check it writes nothing and fails if a file is out of date. Run it at the root of
-// the repository.
+// files that name the newest one, and three profiles into values-recommended.yaml. With -check it writes nothing and fails
+// if a file is out of date. Run it at the root of the repository.
 //
 // With -words it only writes the file of frequent words of internal/dev/wordvectors. This downloads the whole package.
 // The result changes only with the package.
@@ -62,6 +62,7 @@ func run(args []string, stderr io.Writer) int {
 		copyExamples(*client, *check),
 		writeForwarders(root, *check),
 		writeVersions(*chart, *check),
+		writeRecommended(filepath.Join(root, "values"), *check),
 		writeReferences(reference, *check),
 		writeSuites(root, filepath.Join(*docs, "testing.md"), *check),
 		writeMetrics(root, filepath.Join(reference, "metrics.md"), *check),

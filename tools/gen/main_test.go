@@ -29,6 +29,10 @@ func TestRun(t *testing.T) {
 		"compose/compose.yaml":            "    image: docker.io/qdrant/qdrant:v1.1.0-unprivileged\n",
 		"tests/internal/images/images.go": "a = \"docker.io/qdrant/qdrant:v1.1.0-unprivileged\"\nb = \"docker.io/qdrant/qdrant:v1.1.0\"\n",
 
+		"values/values-prod.yaml":        "a: 1\n",
+		"values/values-hardened.yaml":    "b: 2\n",
+		"values/values-low-latency.yaml": "a: 3\n",
+
 		"tests/e2e/testdata/official/templates/all.yaml": "          image: docker.io/qdrant/qdrant:v1.1.0-unprivileged\n",
 	} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
@@ -55,6 +59,7 @@ func TestRun(t *testing.T) {
 	assert.Contains(t, stderr, "values.schema.json is out of date")
 	assert.Contains(t, stderr, "README.md is out of date")
 	assert.Contains(t, stderr, "compose.yaml is out of date")
+	assert.Contains(t, stderr, "values-recommended.yaml is out of date")
 	assert.Contains(t, stderr, "make generate")
 	assert.NoFileExists(t, filepath.Join(chart, "values.schema.json"), "-check must not write")
 

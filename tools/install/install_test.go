@@ -96,7 +96,7 @@ func TestWhichRevisionKeepsItsValues(t *testing.T) {
 
 func TestValuesFiles(t *testing.T) {
 	t.Parallel()
-	assert.Equal(t, []string{"values/values-prod.yaml", "values/values-hardened.yaml", "values/values-low-latency.yaml"}, valuesFiles(nil, nil))
+	assert.Equal(t, []string{"values/values-recommended.yaml"}, valuesFiles(nil, nil))
 	assert.Equal(t, []string{"mine.yaml"}, valuesFiles([]string{"mine.yaml"}, nil))
 	assert.Empty(t, valuesFiles(nil, &release{}), "an existing release gets no profile")
 }

@@ -1,5 +1,5 @@
 // Command install is `make install`: it takes a clone to a tested release in the cluster of one context. It runs in the
-// root of the repository, and needs helm on the PATH. docs/install.md describes its variables.
+// root of the repository, and needs helm on the PATH. docs/reference/install.md describes its variables.
 package main
 
 import (

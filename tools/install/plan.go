@@ -16,7 +16,7 @@ import (
 // valuesFiles returns the files to read. TLS cannot be added later, so a new release gets it unless VALUES says otherwise.
 func valuesFiles(given []string, existing *release) []string {
 	if len(given) == 0 && existing == nil {
-		return []string{"values/values-prod.yaml", "values/values-hardened.yaml", "values/values-low-latency.yaml"}
+		return []string{"values/values-recommended.yaml"}
 	}
 	return given
 }

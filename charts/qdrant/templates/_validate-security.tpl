@@ -40,9 +40,9 @@
 {{- $wanted := eq (include "qdrant.p2p.scheme" .) "https" -}}
 {{- $encrypted := dig "cluster" "p2p" "enable_tls" false $running -}}
 {{- if and $wanted (not $encrypted) -}}
-{{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses without TLS, and that cannot change; set tls.p2p=false" -}}
+{{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses without TLS, and that cannot change; upgrade with the profiles that you installed with (docs/operations/upgrade.md#the-values-of-a-release), or set tls.p2p=false" -}}
 {{- else if and $encrypted (not $wanted) -}}
-{{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses with TLS, and that cannot change; set tls.mode=strict and tls.p2p=true" -}}
+{{- $wrong = append $wrong "tls.p2p: the peers of this cluster know each other by addresses with TLS, and that cannot change; upgrade with the profiles that you installed with (docs/operations/upgrade.md#the-values-of-a-release), or set tls.mode=strict and tls.p2p=true" -}}
 {{- else if and $v.shepherd.enabled (ne (eq $v.tls.mode "strict") (dig "service" "enable_tls" false $running)) -}}
 {{- $pods := include "qdrant.replicas.live" . | int -}}
 {{- if gt $pods 1 -}}

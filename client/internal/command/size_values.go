@@ -9,7 +9,7 @@ import (
 
 const valuesFormat = `# %s vectors of %d dimensions. Their replicas take %s of memory and %s of disk, as calculated by
 #   vector size %s
-# Use it on top of values-prod.yaml. It applies to new collections.
+# Use it on top of values-prod.yaml, and never on top of values-recommended.yaml. It applies to new collections.
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-large.yaml
 replicas: %d
 autoscaling: %s

@@ -5,8 +5,7 @@ var helpTexts = map[string]struct{ long, example string }{
 	"preflight": {
 		`Compares what the values need with what the cluster has: nodes, storage, add-ons and your permissions. It
 changes nothing, and can print values that fit the cluster.`,
-		`  kubectl shepherd preflight -f values/values-prod.yaml -f values/values-hardened.yaml \
-    -f values/values-low-latency.yaml`,
+		`  kubectl shepherd preflight -f values/values-recommended.yaml`,
 	},
 	"status": {
 		`Asks every server and Kubernetes, and shows the peers, their replicas, and what tend does next or why it

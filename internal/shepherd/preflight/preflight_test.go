@@ -51,7 +51,7 @@ snapshotClasses:
 
 func hardened(t *testing.T, more string) Values {
 	t.Helper()
-	values, err := ReadValues(root+"values/values-prod.yaml", root+"values/values-hardened.yaml", root+"values/values-low-latency.yaml")
+	values, err := ReadValues(root + "values/values-recommended.yaml")
 	require.NoError(t, err)
 	return helmvalues.Merge(values, parse[Values](t, more))
 }

@@ -28,7 +28,7 @@ func wrongVersion(f Facts) string {
 	case !data.Known():
 		return ""
 	case server.Compare(data) < 0:
-		return fmt.Sprintf("claim %s says that the whole cluster has run with Qdrant %s, so the data may have what %s cannot read: set image.tag to %s again, or restore a backup into a new release of %s (docs/operations/upgrade.md)",
+		return fmt.Sprintf("claim %s says that the whole cluster has run with Qdrant %s, so the data may have what %s cannot read: set image.tag to %s again, or restore a backup into a new release of %s (docs/operations/qdrant-version.md)",
 			claim, data, server, data, server)
 	case server.Apart(data):
 		return fmt.Sprintf("claim %s says that the data was last used with Qdrant %s, and %s would skip a minor version: set image.tag to the latest patch of %s first",

@@ -299,7 +299,7 @@ func Scenario(file string) Option {
 			Published()(r)
 			Over("values-prod.yaml", file)(r)
 		}
-	case "values-prod.yaml":
+	case "values-prod.yaml", "values-recommended.yaml":
 		return func(r *render) {
 			Published()(r)
 			Over(file)(r)
@@ -310,7 +310,10 @@ func Scenario(file string) Option {
 }
 
 // DefaultProfiles are those that `make install` gives a new release.
-var DefaultProfiles = []string{"values-prod.yaml", "values-hardened.yaml", "values-low-latency.yaml"}
+var DefaultProfiles = []string{"values-recommended.yaml"}
+
+// PartsOfTheDefault are the profiles from which that one is generated.
+var PartsOfTheDefault = []string{"values-prod.yaml", "values-hardened.yaml", "values-low-latency.yaml"}
 
 // DefaultInstallation renders the published chart with them.
 func DefaultInstallation() Option {

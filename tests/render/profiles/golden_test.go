@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,9 @@ func TestGolden(t *testing.T) {
 		})
 	}
 	for _, file := range chart.ValuesFiles(t) {
+		if slices.Contains(chart.DefaultProfiles, file) {
+			continue // another test shows that it equals its parts
+		}
 		name, layers := strings.TrimSuffix(file, ".yaml"), chart.Layers(file)
 		if len(layers) == 1 {
 			check(name+".out.yaml", func(t *testing.T) string { return manifests(t, "", chart.Scenario(file)) })

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
@@ -98,5 +99,20 @@ func TestWhichProfilesKeepTheirVectorsCached(t *testing.T) {
 	assert.Equal(t, true, onDisk("collection: {vectorsOnDisk: true}", chart.DefaultInstallation()), "an earlier spelling")
 	for _, profile := range []string{"values-prod.yaml", "values-large.yaml", "values-low-memory.yaml"} {
 		assert.Equal(t, true, onDisk("shepherd: {image: {repository: r}}", chart.Over(chart.Layers(profile)...)), profile)
+	}
+}
+
+func TestTheRecommendedFileEqualsItsThreeProfiles(t *testing.T) {
+	t.Parallel()
+	for _, top := range []string{"", "values-gke.yaml", "values-aks.yaml", "values-eks-auto.yaml", "values-openshift.yaml", "values-kind.yaml"} {
+		render := func(profiles []string) map[string]string {
+			if top != "" {
+				profiles = append(slices.Clone(profiles), top)
+			}
+			files, err := chart.Files(t, "", chart.Published(), chart.Over(profiles...))
+			require.NoError(t, err, top)
+			return files
+		}
+		assert.Equal(t, render(chart.PartsOfTheDefault), render(chart.DefaultProfiles), top)
 	}
 }

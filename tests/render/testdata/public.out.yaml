@@ -31,6 +31,7 @@ WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts wit
   Set that label in metrics.serviceMonitor.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
 
 Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
+The chart's tests have not run on that patch.
 
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
