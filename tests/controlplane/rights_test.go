@@ -231,13 +231,7 @@ var shepherdCalls = map[string]func(ctx context.Context, c caller) error{
 		}
 		return nil
 	},
-	"kube.Client.Evict": func(ctx context.Context, c caller) error {
-		proxies, err := c.SelectPods(ctx, "app=qdrant-proxy")
-		if err != nil || len(proxies) == 0 {
-			return fmt.Errorf("there is no proxy: %w", err)
-		}
-		return c.Evict(ctx, proxies[0])
-	},
+	"kube.Client.Evict": evictAProxy,
 	"kube.Client.Grow": func(ctx context.Context, c caller) error {
 		volumes, err := c.Volumes(ctx)
 		if err != nil {
@@ -747,4 +741,12 @@ func refuseStreams(next http.RoundTripper) http.RoundTripper {
 			Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body)),
 		}, nil
 	})
+}
+
+func evictAProxy(ctx context.Context, c caller) error {
+	proxies, err := c.SelectPods(ctx, "app=qdrant-proxy")
+	if err != nil || len(proxies) == 0 {
+		return fmt.Errorf("there is no proxy: %w", err)
+	}
+	return c.Evict(ctx, proxies[0])
 }

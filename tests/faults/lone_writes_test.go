@@ -117,7 +117,8 @@ func (p *pod) stuckPorts(to *pod) (ports []string) {
 	connections := run(p.t, "", p.inside("ss", "--no-header", "--tcp", "--numeric", "state", "established", "dst", to.ip+":6335")...)
 	for line := range strings.Lines(connections) {
 		columns := strings.Fields(line)
-		if _, port, _ := strings.Cut(columns[2], ":"); columns[1] != "0" {
+		_, port, _ := strings.Cut(columns[2], ":")
+		if columns[1] != "0" {
 			ports = append(ports, port)
 		}
 	}

@@ -45,8 +45,8 @@ func TestWarnings(t *testing.T) {
 			i.IndexedVectorsCount, i.PointsCount = qdrant.PtrOf(uint64(0)), qdrant.PtrOf(uint64(0))
 		}, whole, nil},
 		"a payload index without points": {func(i *qdrant.CollectionInfo) {
-			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"yaer": {}, "year": {Points: qdrant.PtrOf(uint64(1))}}
-		}, whole, []string{"the payload index of yaer has no points: none has that field, or its values are of another type"}},
+			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"when": {}, "year": {Points: qdrant.PtrOf(uint64(1))}}
+		}, whole, []string{"the payload index of when has no points: none has that field, or its values are of another type"}},
 		"a payload index of an empty collection": {func(i *qdrant.CollectionInfo) {
 			i.IndexedVectorsCount, i.PointsCount = qdrant.PtrOf(uint64(0)), qdrant.PtrOf(uint64(0))
 			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"year": {}}

@@ -35,6 +35,11 @@ func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Mo
 	case m.Overwrites || m.Bytes < snapshotFrom:
 		return clusterapi.StreamRecords
 	}
+	return a.snapshotIfSafe(ctx, p, m)
+}
+
+// snapshotIfSafe asks the source, and returns the method.
+func (a *Actor) snapshotIfSafe(ctx context.Context, p topology.ClusterState, m plan.Move) string {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	source, _ := p.Member(m.From)

@@ -15,7 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
-// BootFile, among shepherd's files on the data volume, has the boot id of the kernel that may hold writes which the volume lacks.
+// BootFile is among shepherd's files on the data volume. It has the boot id of the kernel that may hold writes which the volume lacks.
 // A graceful stop removes it. Another format gets another name.
 const BootFile = "boot-id-v1"
 

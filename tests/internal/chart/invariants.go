@@ -182,9 +182,7 @@ func (f *findings) selectors(o Objects) {
 		}
 		for _, selector := range append(scheduling(*w.pod), w.selector) {
 			f.podSelector(o, w.object, selector)
-			// tend must outlive the node of a proxy to evict it.
-			avoidsProxies := selector != w.selector && w.meta.Labels["app"] == "qdrant-shepherd" && selector.MatchLabels["app"] == "qdrant-proxy"
-			if avoidsProxies {
+			if avoidsProxies(w, selector) {
 				continue
 			}
 			if match, err := metav1.LabelSelectorAsSelector(selector); err == nil && !match.Matches(labels.Set(w.meta.Labels)) {
@@ -192,6 +190,11 @@ func (f *findings) selectors(o Objects) {
 			}
 		}
 	}
+}
+
+// avoidsProxies recognizes the one selector for another workload's pods: tend must outlive the node of a proxy to evict it.
+func avoidsProxies(w workload, selector *metav1.LabelSelector) bool {
+	return selector != w.selector && w.meta.Labels["app"] == "qdrant-shepherd" && selector.MatchLabels["app"] == "qdrant-proxy"
 }
 
 func (f *findings) podSelector(o Objects, object Object, selector *metav1.LabelSelector) {
