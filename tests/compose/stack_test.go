@@ -103,15 +103,33 @@ var composeCommand = sync.OnceValues(func() ([]string, error) {
 
 // compose runs docker compose on the stack. Neither the variables of the caller's shell nor a .env file get through to it.
 func (s *stack) compose(ctx context.Context, args ...string) (string, error) {
-	command, err := composeCommand()
+	command, err := s.command()
 	if err != nil {
 		return "", err
 	}
+	return run(ctx, s.environ(), append(command, args...)...)
+}
+
+func (s *stack) command() ([]string, error) {
+	command, err := composeCommand()
 	full := slices.Concat(command, []string{"--project-name", s.project, "--env-file", os.DevNull})
 	for _, file := range s.files {
 		full = append(full, "--file", file)
 	}
-	return run(ctx, s.environ(), append(full, args...)...)
+	return full, err
+}
+
+// typeIn runs commands of the manual in a directory, with this stack for their `docker compose`.
+func (s *stack) typeIn(t *testing.T, directory, commands string) {
+	t.Helper()
+	command, err := s.command()
+	require.NoError(t, err)
+	script := `here=$PWD; compose=("${@:2}"); stack() (cd "$here" && "${compose[@]}" "$@"); cd "$1"` + "\n" +
+		strings.ReplaceAll(commands, "docker compose", "stack")
+	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Compose)
+	defer cancel()
+	_, err = run(ctx, s.environ(), slices.Concat([]string{"bash", "-ec", script, "-", directory}, command)...)
+	require.NoError(t, err)
 }
 
 func (s *stack) environ() []string {
