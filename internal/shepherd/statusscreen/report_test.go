@@ -102,9 +102,11 @@ func TestStatusWarnsOfWritesThatNeedAllReplicas(t *testing.T) {
 	tight := settings
 	tight.SparesUpTo, tight.Search.Memory = 3, mib
 	notes := decide.Next(f, p, decide.History{}, tight).Notes
-	require.Len(t, notes, 1)
-	assert.Equal(t, decide.NoRoomForSpare, notes[0].Reason)
+	require.Len(t, notes, 2)
+	assert.Equal(t, decide.NoRoomForSpare, notes[0].Reason, "for the shard with two replicas")
 	assert.False(t, notes[0].Warning)
+	assert.Equal(t, decide.SparesOutgrown, notes[1].Reason, "for the shard with three")
+	assert.False(t, notes[1].Warning)
 }
 
 func TestStatusOfShardKeys(t *testing.T) {
