@@ -33,7 +33,7 @@ func TestLaterTasks(t *testing.T) {
 	d.shell(t, "", "kubectl shepherd backup")
 
 	t.Run("a_staging_copy", func(t *testing.T) {
-		blocks := runbookFrom(t, "restore.md", "A staging copy")
+		blocks := runbookFrom(t, "staging.md", "")
 		install, restore, refresh := blocks[0], blocks[1], blocks[2]
 		set := regexp.MustCompile(`--set \S+`).FindString(install)
 		repository, tag, _ := strings.Cut(images.Shepherd, ":")

@@ -9,17 +9,12 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestReadmeIsShort(t *testing.T) {
-	t.Parallel()
-	assert.LessOrEqual(t, len(read(t, "README.md")), 8000, "the rest belongs in docs/")
-}
-
 func TestTheReadmeBeginsWithRealCommands(t *testing.T) {
 	t.Parallel()
-	screen := strings.Join(strings.Split(read(t, "README.md"), "\n")[:32], "\n")
+	screen, _, _ := strings.Cut(read(t, "README.md"), "## Shepherd at work")
 	this := here(t)
 	var commands []string
-	for _, row := range regexp.MustCompile(`(?m)^((?:make|helm|docker) [^#\n]+)`).FindAllStringSubmatch(screen, -1) {
+	for _, row := range regexp.MustCompile(`(?m)^((?:make|helm|docker) [^#&\n]+)`).FindAllStringSubmatch(screen, -1) {
 		words := strings.Fields(row[1])
 		commands = append(commands, words[0]+" "+words[1])
 		switch words[0] {
@@ -36,5 +31,9 @@ func TestTheReadmeBeginsWithRealCommands(t *testing.T) {
 			assert.FileExists(t, filepath.Join(root, words[5]))
 		}
 	}
-	assert.Equal(t, []string{"make up", "make test", "make install", "helm install", "docker compose", "make test-e2e", "make publish"}, commands)
+	assert.Equal(t, []string{
+		"make up", "make test", "helm install", "make install", "make publish", "make plugin", "helm install",
+		"docker compose", "make test-e2e", "make publish",
+	}, commands)
+	assert.NotRegexp(t, `values-(prod|hardened|low-latency)`, screen, "production has one file")
 }

@@ -105,10 +105,8 @@ func TestBackupsGoOnAfterTheRestoreOfARelease(t *testing.T) {
 func TestAStagingCopyRestoresAndPrunesNothing(t *testing.T) {
 	t.Parallel()
 	section := map[string]string{}
-	for _, block := range manual.Blocks(t, "operations/restore.md") {
-		if block.Heading == "A staging copy" {
-			section[block.Language] += block.Text
-		}
+	for _, block := range manual.Blocks(t, "operations/staging.md") {
+		section[block.Language] += block.Text
 	}
 	set := regexp.MustCompile(`--set (\S+)`).FindStringSubmatch(section["bash"])
 	require.NotNil(t, set)

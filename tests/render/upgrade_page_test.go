@@ -21,7 +21,7 @@ func TestTheDocumentedUpgradeKeepsTheDefaultInstallation(t *testing.T) {
 	named := regexp.MustCompile(`-f qdrant/(values-\S+\.yaml)`).FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, named)
 
-	layers := slices.Clone(chart.DefaultProfiles)
+	layers := slices.Clone(chart.PartsOfTheDefault)
 	installed := chart.Render(t, "", chart.Published(), chart.Over(layers...))
 	for _, file := range named {
 		layers = append(layers, file[1])
