@@ -20,8 +20,9 @@ import (
 // realServer is a desk in an empty directory, at a real server that indexes all segments.
 type realServer struct {
 	desk
-	db                *vector.DB
-	url, storage, uri string
+	db      *vector.DB
+	url     string
+	process *qdrantprocess.Server
 }
 
 func startServer(t *testing.T, env ...string) realServer {
@@ -32,7 +33,7 @@ func startServer(t *testing.T, env ...string) realServer {
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, db.Close()) })
 	t.Chdir(t.TempDir())
-	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL(), server.Storage(), server.URI()}
+	return realServer{desk{t: t, target: server.GRPC()}, db, server.URL(), server}
 }
 
 // startCopy starts a server on a copy of the storage. It keeps the URI, as a pod of the same name in another Kubernetes
@@ -41,11 +42,14 @@ func (s realServer) startCopy() *qdrantprocess.Server {
 	s.t.Helper()
 	ports, err := qdrantprocess.FreePorts(s.t.Context(), 1)
 	require.NoError(s.t, err)
-	env := []string{"QDRANT__CLUSTER__ENABLED=true", fmt.Sprint("QDRANT__CLUSTER__P2P__PORT=", ports[0]), "QDRANT_URI=" + s.uri}
+	env := []string{"QDRANT__CLUSTER__ENABLED=true", fmt.Sprint("QDRANT__CLUSTER__P2P__PORT=", ports[0]), "QDRANT_URI=" + s.process.URI()}
 	server := qdrantprocess.Start(s.t, 1, qdrantprocess.Options{Single: true, Env: env}).Servers[0]
 	server.Kill()
 	require.NoError(s.t, os.RemoveAll(server.Storage()))
-	require.NoError(s.t, os.CopyFS(server.Storage(), os.DirFS(s.storage)))
+	// A copy beside a write of the consensus can have a commit index beyond its log, and then never starts.
+	require.NoError(s.t, s.process.Freeze())
+	require.NoError(s.t, os.CopyFS(server.Storage(), os.DirFS(s.process.Storage())))
+	require.NoError(s.t, s.process.Thaw())
 	require.NoError(s.t, server.Start(s.t.Context()))
 	return server
 }
