@@ -79,13 +79,17 @@ func TestAnEmptiedState(t *testing.T) {
 		options.Registerer, options.Settings = prometheus.NewRegistry(), decide.Settings{Strategy: plan.Count, TemporaryBytes: 1 << 30}
 		return w.run(options)
 	}
+	stop := start(kube.Pod{UID: "a", Ready: true})
+	require.Eventually(t, func() bool { return w.claim(2).Version.Known() }, patience, 50*time.Millisecond)
+	stop()
 	held := w.claim(2)
 	held.HeldStop = protocol.HeldStop{Pod: "a", Reason: protocol.HeldForCopies, Until: time.Now().Add(time.Hour)}
 	w.edit(func() { w.claims[2] = held })
-	stop := start(kube.Pod{UID: "a", Deleting: true})
+	stop = start(kube.Pod{UID: "a", Deleting: true})
 	require.Eventually(t, func() bool { return w.claim(2).CopiedFor == "a" }, patience, 50*time.Millisecond)
 	stop()
 	before := w.logged()
+	assert.NotContains(t, before, decide.StateEmptied, "the pods had marked their claims before tend's first round")
 
 	require.NoError(t, w.UpdateState(ctx, func(data map[string]string) { clear(data) }))
 	start(kube.Pod{UID: "b", Ready: true})
