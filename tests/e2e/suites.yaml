@@ -61,7 +61,7 @@ suites:
       - "q-shepherd: create pods/eviction"
   - name: rollouts
     subject: pods that are replaced, drained and cut off under shepherd
-    minutes: 46
+    minutes: 27
     breaksNodes: true
     defaultPeriods: true
     tests: [TestShepherdRollouts, TestTemporaryReplicas]
@@ -229,7 +229,7 @@ suites:
     uses: []
   - name: comparison
     subject: the outages of dead nodes and restarts, beside the official chart
-    minutes: 45
+    minutes: 90
     breaksNodes: true
     defaultPeriods: true
     onRequest: true

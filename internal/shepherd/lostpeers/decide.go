@@ -11,7 +11,7 @@ import (
 
 const (
 	// lostAfter is the silence that a sidecar needs for its opinion. A shorter one gains nothing, because the first writes wait
-	// about as long on their open connections.
+	// at least as long on their open connections.
 	lostAfter = 2500 * time.Millisecond
 	// opinionLife is how long an opinion counts from when it was asked for.
 	opinionLife = 1500 * time.Millisecond
