@@ -33,11 +33,9 @@ func TestBackup(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "backup.env")
 	require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
-	home := t.TempDir()
-	require.NoError(t, os.Symlink(identity.File, filepath.Join(home, "identity")))
 	reader := objectstore.Keys("restore")
 	variables := map[string]string{
-		"QDRANT_BACKUP_ENV": file, "QDRANT_API_KEY": "sesame",
+		"QDRANT_BACKUP_ENV": file, "QDRANT_API_KEY": "sesame", "IDENTITY": identity.File,
 		"READ_KEY_ID": reader["AWS_ACCESS_KEY_ID"], "READ_SECRET": reader["AWS_SECRET_ACCESS_KEY"],
 	}
 	stack := newStack(t, []string{"qdrant"}, variables, stackFile, root+"/compose/compose.backup.yaml")
@@ -60,7 +58,7 @@ func TestBackup(t *testing.T) {
 	for i, points := range []int{100, 150} {
 		stack.must(t, "down", "--volumes")
 		after := up()
-		stack.typeIn(t, home, restores[i])
+		stack.typeIn(t, strings.Replace(restores[i], "<identity", `<"$IDENTITY"`, 1))
 		assert.Equal(t, points, after.count(t, "words"))
 	}
 }

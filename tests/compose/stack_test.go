@@ -112,23 +112,25 @@ func (s *stack) compose(ctx context.Context, args ...string) (string, error) {
 
 func (s *stack) command() ([]string, error) {
 	command, err := composeCommand()
+	if err != nil {
+		return nil, err
+	}
 	full := slices.Concat(command, []string{"--project-name", s.project, "--env-file", os.DevNull})
 	for _, file := range s.files {
 		full = append(full, "--file", file)
 	}
-	return full, err
+	return full, nil
 }
 
-// typeIn runs commands of the manual in a directory, with this stack for their `docker compose`.
-func (s *stack) typeIn(t *testing.T, directory, commands string) {
+// typeIn runs commands of the manual with this stack for their `docker compose`.
+func (s *stack) typeIn(t *testing.T, commands string) {
 	t.Helper()
 	command, err := s.command()
 	require.NoError(t, err)
-	script := `here=$PWD; compose=("${@:2}"); stack() (cd "$here" && "${compose[@]}" "$@"); cd "$1"` + "\n" +
-		strings.ReplaceAll(commands, "docker compose", "stack")
+	script := strings.ReplaceAll(commands, "docker compose", `"$@"`)
 	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Compose)
 	defer cancel()
-	_, err = run(ctx, s.environ(), slices.Concat([]string{"bash", "-ec", script, "-", directory}, command)...)
+	_, err = run(ctx, s.environ(), slices.Concat([]string{"bash", "-ec", script, "-"}, command)...)
 	require.NoError(t, err)
 }
 
