@@ -154,7 +154,7 @@ func TestHelm4TakesOverFromHelm3(t *testing.T) {
 func TestHelm4ScalesAfterAnotherManager(t *testing.T) {
 	t.Parallel()
 	c := newCommanded(t)
-	c.four.run(t, "install", productionChart(t, smallPods, "{replicas: 5, autoscaling: {enabled: false}, guard: {enabled: false}}")...)
+	c.four.run(t, "install", productionChart(t, "{replicas: 5, autoscaling: {enabled: false}, guard: {enabled: false}}")...)
 	c.scale(t, 3)
 	reusing := []string{chart.Dir(), "--reset-then-reuse-values", "--set", "replicas=4"}
 	_, err := c.four.try(t, append([]string{"upgrade", c.name}, reusing...)...)

@@ -17,6 +17,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/runtime"
 	authorizationv1 "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
@@ -31,6 +33,19 @@ var zones = []string{"a", "b", "c"}
 
 // nodes is how many there are before a test adds its own.
 const nodes = 50
+
+// sharedNodes have CPUs and memory for 110 pods of the largest profile each. Releases stay until the suite ends, so on nodes
+// of a usual size, the order of the tests would decide whose pods stay Pending. Tests of scheduling have a pool.
+func sharedNodes() []controlplane.Node {
+	shared := controlplane.Nodes(nodes, zones...)
+	for i := range shared {
+		shared[i].Capacity = corev1.ResourceList{
+			corev1.ResourceCPU:    resource.MustParse("1000"),
+			corev1.ResourceMemory: resource.MustParse("6Ti"),
+		}
+	}
+	return shared
+}
 
 // suite is what TestMain leaves for the tests.
 var suite struct {
@@ -85,7 +100,7 @@ func start(ctx context.Context, log *slog.Logger) (*controlplane.ControlPlane, e
 	return controlplane.Start(ctx, controlplane.Options{
 		Assets:       assets,
 		Directory:    cmp.Or(os.Getenv("CONTROLPLANE_DIR"), filepath.Join(chart.Root(), "artifacts", "controlplane")),
-		Nodes:        controlplane.Nodes(nodes, zones...),
+		Nodes:        sharedNodes(),
 		Provisioners: []string{"ebs.csi.aws.com"}, // the class of values-prod
 		ControllerFlags: []string{
 			// 15 seconds, and 5 minutes in which a new pod does not count: nobody has so long.

@@ -17,7 +17,7 @@ import (
 func withProfiles(t *testing.T, profiles ...string) []string {
 	t.Helper()
 	local := filepath.Join(t.TempDir(), "values.yaml")
-	require.NoError(t, os.WriteFile(local, []byte(localValues+smallPods+"volumeSnapshots: {enabled: false}\n"), 0o600))
+	require.NoError(t, os.WriteFile(local, []byte(localValues+"volumeSnapshots: {enabled: false}\n"), 0o600))
 	args := []string{chart.Dir(), "--no-hooks"}
 	for _, file := range append(chart.Paths(profiles...), local) {
 		args = append(args, "--values", file)

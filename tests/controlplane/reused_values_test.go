@@ -15,9 +15,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
-// smallPods leave the memory of the nodes to the tests of scheduling: a release stays until the suite ends.
-const smallPods = "resources: {requests: {cpu: 10m, memory: 64Mi}}\n"
-
 // withEachHelm runs a test with Helm 3, and with both methods of Helm 4. Later upgrades keep the method of the installation.
 func withEachHelm(t *testing.T, values string, test func(*testing.T, commanded, helmCommand)) {
 	for name, flags := range map[string][]string{"Helm 3": nil, "client side": {"--server-side=false"}, "server side": {"--server-side=true"}} {
@@ -28,7 +25,7 @@ func withEachHelm(t *testing.T, values string, test func(*testing.T, commanded, 
 			if flags == nil {
 				helm = c.three
 			}
-			helm.run(t, "install", append(productionChart(t, smallPods, values), flags...)...)
+			helm.run(t, "install", append(productionChart(t, values), flags...)...)
 			test(t, c, helm)
 		})
 	}
@@ -54,7 +51,7 @@ func TestAnExternalAutoscalerKeepsItsPods(t *testing.T) {
 		c.scale(t, 6)
 		assert.Equal(t, []int32{6}, c.replicasDuring(t, func() {
 			helm.run(t, "upgrade", chart.Dir(), "--reset-then-reuse-values", "--set", "rollout.maxWait=20m")
-			again := productionChart(t, smallPods, "{autoscaling: {enabled: false, external: true}, guard: {enabled: false}}")
+			again := productionChart(t, "{autoscaling: {enabled: false, external: true}, guard: {enabled: false}}")
 			helm.run(t, "upgrade", append(again, "--reset-then-reuse-values")...)
 		}))
 	})

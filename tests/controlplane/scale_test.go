@@ -26,12 +26,11 @@ import (
 // peers is how many each release has.
 const peers = 10
 
-// scaleValues are production's with as many pods as fit on the nodes. The autoscaler's controller looks every second here, 15 times as
+// scaleValues are production's with ten peers and no autoscaler. The autoscaler's controller looks every second here, 15 times as
 // often as in a cluster: a hundred of them would be most of what is measured.
 const scaleValues = `
 replicas: 10
 autoscaling: {enabled: false}
-resources: {requests: {cpu: 100m, memory: 256Mi}}
 `
 
 // releases is how many there are in one namespace: few enough for two cores and a quarter of a minute, or 100 with FULL=1.

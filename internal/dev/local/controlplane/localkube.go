@@ -61,11 +61,13 @@ type Options struct {
 	Log             *slog.Logger
 }
 
-// Node is a simulated node of 16 processors and 64 GiB.
+// Node is a simulated node for 110 pods.
 type Node struct {
 	Name, Zone string
 	// Labels are additional labels.
 	Labels map[string]string
+	// Capacity replaces the 16 CPUs or the 64 GiB of memory that a node has by default.
+	Capacity corev1.ResourceList
 }
 
 // Nodes returns n nodes, distributed over the zones in turn.
@@ -271,6 +273,7 @@ func (c *ControlPlane) AddNode(ctx context.Context, node Node) error {
 		corev1.ResourceCPU: resource.MustParse("16"), corev1.ResourceMemory: resource.MustParse("64Gi"),
 		corev1.ResourceEphemeralStorage: resource.MustParse("500Gi"), corev1.ResourcePods: resource.MustParse("110"),
 	}
+	maps.Copy(size, node.Capacity)
 	labels := map[string]string{
 		corev1.LabelHostname: node.Name, corev1.LabelTopologyZone: node.Zone, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
 	}
