@@ -57,7 +57,16 @@ func (h helmCommand) run(t *testing.T, verb string, args ...string) {
 // productionChart returns the arguments for the chart with the values of the setup production, and more.
 func productionChart(t *testing.T, more ...string) []string {
 	t.Helper()
-	args := []string{chart.Dir(), "--values", filepath.Join(chart.Root(), "values", "values-prod.yaml")}
+	return chartWith(t, []string{"values-prod.yaml"}, more...)
+}
+
+// chartWith returns the arguments for the chart with some profiles, then localValues, then more documents.
+func chartWith(t *testing.T, profiles []string, more ...string) []string {
+	t.Helper()
+	args := []string{chart.Dir()}
+	for _, file := range chart.Paths(profiles...) {
+		args = append(args, "--values", file)
+	}
 	for _, document := range append([]string{localValues}, more...) {
 		file := filepath.Join(t.TempDir(), "values.yaml")
 		require.NoError(t, os.WriteFile(file, []byte(document), 0o600))

@@ -3,8 +3,6 @@
 package controlplane
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,13 +14,7 @@ import (
 // withProfiles returns the arguments for the chart with some profiles. No kubelet would run its hooks.
 func withProfiles(t *testing.T, profiles ...string) []string {
 	t.Helper()
-	local := filepath.Join(t.TempDir(), "values.yaml")
-	require.NoError(t, os.WriteFile(local, []byte(localValues+"volumeSnapshots: {enabled: false}\n"), 0o600))
-	args := []string{chart.Dir(), "--no-hooks"}
-	for _, file := range append(chart.Paths(profiles...), local) {
-		args = append(args, "--values", file)
-	}
-	return args
+	return append(chartWith(t, profiles, "volumeSnapshots: {enabled: false}"), "--no-hooks")
 }
 
 func TestTheRecommendedFileUpgradesItsThreeProfiles(t *testing.T) {
