@@ -11,7 +11,7 @@ services:
         aliases: [qdrant-upstream] # the name in nginx.conf
 
   proxy:
-    image: docker.io/nginxinc/nginx-unprivileged:1.30.6
+    image: docker.io/nginx/nginx-unprivileged:1.30.8
     entrypoint: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
     restart: unless-stopped
     depends_on:

@@ -5,7 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 images=''
 if [ "${1:-}" = --compose ]; then
-  images=$(sed -n 's/^ *image: //p' compose/compose.yaml compose/compose.monitoring.yaml compose/compose.proxy.yaml)
+  # The tests replace the server by the tested version, which all suites share.
+  images=$(sed -n '/qdrant\/qdrant:/d; s/^ *image: //p' compose/compose.yaml compose/compose.monitoring.yaml compose/compose.proxy.yaml)
   shift
 fi
 images+=" $(go run ./tests/listimages "$@")"

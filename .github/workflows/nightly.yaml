@@ -57,8 +57,8 @@ jobs:
         node:
           - kindest/node:v1.30.13@sha256:397209b3d947d154f6641f2d0ce8d473732bd91c87d9575ade99049aa33cd648
           - kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5
-        # The tested version of each Qdrant minor version that the chart supports.
-        qdrant: [v1.18.3, v1.19.0]
+        # The tested version of each Qdrant minor version that the chart supports, and the version that it installs.
+        qdrant: [v1.18.3, v1.19.0, v1.19.2]
         # The commands that `make tools` builds.
         helm: [helm, helm4]
     env:
@@ -84,7 +84,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The newest patch of the default version, and that of the next minor version.
+        # The version that the chart installs, and the newest patch of the next minor version.
         tag: [v1.19.2, v1.20.3]
     env:
       SUITE: core,backups,recovery,standby

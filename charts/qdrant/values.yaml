@@ -1173,7 +1173,9 @@ proxy:
   # the proxy then ignore `service.sessionAffinity`, and snapshots go to the first pod. It has no effect with
   # `mesh.provider`.
   spreadRequests: false
-  # -- Image of nginx 1.22 or later that runs without root.
+  # -- Image of nginx that runs without root.
+  # Take 1.30.7, 1.31.9 or later: earlier versions have a flaw in HTTP/2 that needs no key. The default image of an
+  # earlier chart is replaced by this one, unless it has a digest.
   image:
     # -- Registry, instead of the one in `repository`.
     # @type: string|null
@@ -1181,10 +1183,10 @@ proxy:
     registry: null
     # -- Repository, including the registry.
     # @pattern: ^[^\s]+$
-    repository: docker.io/nginxinc/nginx-unprivileged
+    repository: docker.io/nginx/nginx-unprivileged
     # -- Tag.
     # @pattern: ^[a-zA-Z0-9_][-a-zA-Z0-9_.]{0,127}$
-    tag: 1.30.6
+    tag: 1.30.8
     # -- Digest (`sha256:…`). It takes precedence over the tag and pins the exact image.
     # @type: string|null
     # @pattern: ^sha256:[0-9a-f]{64}$

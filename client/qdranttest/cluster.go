@@ -13,8 +13,8 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 )
 
-// DefaultVersion is the server version that qdranttest reproduces. `make generate` sets it to the version in the
-// chart.
+// DefaultVersion is the server version that qdranttest reproduces. `make generate` sets it to the version that
+// the project's suites run.
 const DefaultVersion = "1.19.0"
 
 // Options configures the servers of a cluster. The zero value is a cluster of the default version without an API key.

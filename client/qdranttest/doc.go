@@ -29,6 +29,9 @@
 // optimizers (collections are always green, with no vector indexed), write ordering, timeouts, search parameters,
 // strict mode, inexact counts and facets. It never returns usage.
 //
+// A text match on a field without a text index finds substrings, as in Qdrant 1.19.0, whatever the Version. Since 1.19.1,
+// a real server finds only whole words there.
+//
 // It differs from a real server as follows: full-text indexes and BM25 have no stemmers, no stop words of languages and no
 // ASCII folding, and split text of all languages by words; a filter also finds values that the field's index cannot
 // hold, such as a float in a field with an integer index; a condition with several parts on an indexed field matches

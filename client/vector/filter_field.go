@@ -79,8 +79,8 @@ func (w FilterField) NotIn(values ...any) Filter {
 	}
 }
 
-// Text matches text with all words of the query if the field has a text index, and text that contains the query
-// otherwise.
+// Text matches text with all words of the query. Without a text index on the field, Qdrant 1.19.1 and later compare
+// whole words in lower case, whereas earlier versions match any text that contains the query, also inside a word.
 func (w FilterField) Text(query string) Filter {
 	return w.text("text", query, &filterLeaf{match: qdrant.Match{MatchValue: &qdrant.Match_Text{Text: query}}})
 }

@@ -22,8 +22,8 @@ type Feature struct {
 }
 
 var (
-	newestOnly = []string{serverversion.Newest}
-	bothTested = []string{serverversion.Newest, serverversion.Previous}
+	newestOnly = []string{serverversion.Tested}
+	bothTested = []string{serverversion.Tested, serverversion.Previous}
 )
 
 // The features.

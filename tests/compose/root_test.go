@@ -30,7 +30,7 @@ func TestTheRootIsTheSameProject(t *testing.T) {
 	server.fill(t, "kept", 10)
 	stack.must(t, "down")
 
-	stack.files = []string{filepath.Join(clone, "compose.yaml")}
+	stack.files = withServerImage(t, []string{filepath.Join(clone, "compose.yaml")})
 	stack.must(t, "up", "--detach")
 	assert.Equal(t, 10, stack.ready(t).count(t, "kept"))
 

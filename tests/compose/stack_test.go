@@ -80,12 +80,9 @@ func newStack(t *testing.T, services []string, variables map[string]string, file
 	return s
 }
 
-// withServerImage adds a compose file for the image of E2E_QDRANT_IMAGE, if that is set.
+// withServerImage adds a compose file for the image that the tests run.
 func withServerImage(t *testing.T, files []string) []string {
 	t.Helper()
-	if images.Qdrant() == images.QdrantDefault {
-		return files
-	}
 	override := filepath.Join(t.TempDir(), "compose.image.yaml")
 	require.NoError(t, os.WriteFile(override, []byte("services:\n  qdrant:\n    image: "+images.Qdrant()+"\n"), 0o600))
 	return append(slices.Clone(files), override)

@@ -35,7 +35,7 @@ func TestAdoption(t *testing.T) {
 
 	// As the official chart has it by default: snapshots on an emptyDir. The claim templates are then the same, and the StatefulSet
 	// controller replaces the pods that it takes over by itself.
-	adopted := []string{d.clients(t), `
+	adopted := []string{d.clients(t), image(tagOf(images.QdrantTested)), `
 resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 1Gi}}
 persistence:
   data: {size: 1Gi}
@@ -85,7 +85,7 @@ func TestOnePodIsAdopted(t *testing.T) {
 	d.WaitReady(t, 1)
 	x := d.beginLedger(t, 1)
 
-	values := []string{d.clients(t), `
+	values := []string{d.clients(t), image(tagOf(images.QdrantTested)), `
 replicas: 1
 resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: null}}
 persistence: {data: {size: 1Gi}, snapshots: {enabled: false}}

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -25,7 +26,9 @@ func TestBadInput(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	small := release.Values{Files: []string{"values/values-dev.yaml"}}
-	with := func(yaml string) release.Values { return release.Values{Files: small.Files, YAML: []string{yaml}} }
+	with := func(yaml string) release.Values {
+		return release.Values{Files: small.Files, YAML: []string{images.QdrantValues(), yaml}}
+	}
 
 	t.Run("a_wrong_value_changes_nothing", func(t *testing.T) {
 		namespace := c.Namespace(t)

@@ -114,14 +114,11 @@ func (d *deployment) installThree(t *testing.T, values ...string) {
 const withoutShepherd = "shepherd: {enabled: false}\nguard: {enabled: false}"
 
 // values are production's, a test's own over them. Autoscaling is off: the load of a test is not the subject of most of them.
-// The server is that of E2E_QDRANT_IMAGE where it is set.
+// The server is the tested one, or that of E2E_QDRANT_IMAGE.
 func (d *deployment) values(t *testing.T, own ...string) release.Values {
 	t.Helper()
-	base := []string{"autoscaling: {enabled: false}", d.clients(t)}
+	base := []string{"autoscaling: {enabled: false}", d.clients(t), images.QdrantValues()}
 	base = append(base, shortPeriods(t)...)
-	if image := images.QdrantValues(); image != "" {
-		base = append(base, image)
-	}
 	if !d.shepherd {
 		base = append(base, withoutShepherd)
 	}

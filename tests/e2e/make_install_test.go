@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -43,8 +44,10 @@ func TestMakeInstall(t *testing.T) {
 	const namespace = "make-install"
 	expectDenials(namespace) // `helm uninstall` deletes the Roles before the pods have stopped.
 	home, pulls := t.TempDir(), &heldPulls{}
+	server := filepath.Join(home, "server.yaml")
+	require.NoError(t, os.WriteFile(server, []byte(images.QdrantValues()), 0o600))
 	env := []string{
-		"OCI_REGISTRY=" + localRegistry(t, c, pulls) + "/team", "NAMESPACE=" + namespace, "FIT=values/values-kind.yaml",
+		"OCI_REGISTRY=" + localRegistry(t, c, pulls) + "/team", "NAMESPACE=" + namespace, "FIT=values/values-kind.yaml " + server,
 		"BUCKET=" + objectstore.Bucket, "ENDPOINT=" + minio.URL, "YES=1", "ROLLOUT_TIMEOUT=" + timeouts.Rollout.String(),
 		"KUBECONFIG=" + filepath.Join(home, "kubeconfig"), "TMPDIR=" + home, "no_proxy=localhost",
 		"HELM_CACHE_HOME=" + home, "HELM_CONFIG_HOME=" + home, "DOCKER_CONFIG=" + home,

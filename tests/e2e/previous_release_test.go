@@ -52,7 +52,8 @@ func TestPreviousDefaultInstallation(t *testing.T) {
 	d := prepare(t, c)
 	d.shepherd = true
 	proxy, grpc := d.exposeProxy(t)
-	values := d.values(t, smallLogs, withoutCloud, fmt.Sprintf("shepherd: {image: {tag: %q}}", tag))
+	// The nginx of an earlier release is not among the images of the suites.
+	values := d.values(t, smallLogs, withoutCloud, images.NginxValues(), fmt.Sprintf("shepherd: {image: {tag: %q}}", tag))
 	values.Files = nil
 	for _, profile := range []string{"prod", "hardened", "low-latency", "kind"} {
 		values.Files = append(values.Files, fmt.Sprintf("%s/values/values-%s.yaml", tree, profile))

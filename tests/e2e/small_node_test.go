@@ -12,6 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/repository"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/registry"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 )
@@ -36,7 +37,7 @@ func TestSmallNode(t *testing.T) {
 		out, err = d.Helm(t, "push", archives[0], charts, "--plain-http")
 		require.NoError(t, err, out)
 	})
-	d.Install(t, charts+"/qdrant", release.Values{Files: []string{"values/values-dev.yaml"}, YAML: []string{d.clients(t)}, Args: []string{"--plain-http"}})
+	d.Install(t, charts+"/qdrant", release.Values{Files: []string{"values/values-dev.yaml"}, YAML: []string{d.clients(t), images.QdrantValues()}, Args: []string{"--plain-http"}})
 	d.WaitReady(t, 1)
 	d.awaitOneCluster(t, 1)
 	assert.Contains(t, d.Notes(t), "API key: everyone who can reach the server can read, write and delete")

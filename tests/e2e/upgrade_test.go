@@ -54,9 +54,9 @@ const presentShepherd = "shepherd: {image: {tag: dev}}"
 func TestUpgrades(t *testing.T) {
 	c := requireCluster(t)
 	// Both servers are the subject of this suite, so it fails without one.
-	require.NoError(t, images.Present(t.Context(), images.QdrantPrevious, images.QdrantDefault, images.Shepherd))
+	require.NoError(t, images.Present(t.Context(), images.QdrantPrevious, images.QdrantTested, images.Shepherd))
 	requireImages(t, c, images.QdrantPrevious, images.Shepherd)
-	previous, next := tagOf(images.QdrantPrevious), tagOf(images.QdrantDefault)
+	previous, next := tagOf(images.QdrantPrevious), tagOf(images.QdrantTested)
 	d := prepare(t, c)
 	d.shepherd = true
 	// Qdrant 1.18 deletes an optimized segment before the points that were moved out of it are flushed, so a restart can lose them.
@@ -311,7 +311,7 @@ func restarts(pod *corev1.Pod) int32 {
 // poisonedImage builds an image whose server works for 20 seconds.
 func poisonedImage(t *testing.T, tag string) string {
 	t.Helper()
-	good := images.QdrantDefault
+	good := images.QdrantTested
 	name := strings.TrimSuffix(good, tagOf(good)) + tag + "-poisoned"
 	build := exec.CommandContext(t.Context(), "docker", "build", "--quiet", "--tag", name, "-")
 	build.Stdin = strings.NewReader(`FROM ` + good + `

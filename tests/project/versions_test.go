@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -62,21 +63,16 @@ func TestSupportedVersions(t *testing.T) {
 		for _, server := range servers {
 			tested = append(tested, minor(t, server))
 		}
-		assert.Equal(t, versions, tested, "each is tested every night")
-		assert.Equal(t, "v"+newest[1], servers[len(servers)-1])
+		assert.Equal(t, versions, slices.Compact(tested), "each is tested every night")
+		assert.Subset(t, servers, []string{"v" + newest[1], "v" + serverversion.Tested})
 	})
 }
 
-func TestTheNewestPatchIsRecommendedAndRunEveryNight(t *testing.T) {
+func TestTheNewestPatchesAreRunEveryNight(t *testing.T) {
 	t.Parallel()
-	patch := regexp.MustCompile(`newest-patch: "(.*)"`).FindStringSubmatch(read(t, "charts/qdrant/Chart.yaml"))
-	require.NotNil(t, patch)
-	for _, page := range []string{"CHANGELOG.md", "README.md", "docs/first-day.md", "docs/install.md", "docs/operations/qdrant-version.md"} {
-		assert.Contains(t, read(t, page), patch[1], page)
-	}
 	tags := regexp.MustCompile(`tag: \[v(.*), v(.*)\]`).FindStringSubmatch(read(t, ".github/workflows/nightly.yaml"))
 	require.NotNil(t, tags)
-	assert.Equal(t, patch[1], tags[1])
+	assert.Equal(t, serverversion.Newest, tags[1])
 	assert.Contains(t, read(t, "charts/qdrant/Chart.yaml"), `newest-untested-patch: "`+tags[2]+`"`)
 	assert.Contains(t, read(t, "docs/operations/qdrant-version.md"), "tag: v"+tags[2])
 	assert.True(t, serverversion.Parse(tags[2]).Later(), "%s is not the next minor version", tags[2])

@@ -64,13 +64,13 @@ func TestNotes(t *testing.T) {
 		"quotas that the server reads once": {values: `quotas: {enabled: true, maxDiskUsagePercent: 90}`, want: []string{"Quotas: the server reads them from these values only at its first start."}},
 		"quotas that shepherd keeps":        {values: withShepherd + `quotas: {enabled: true, maxDiskUsagePercent: 90}`, not: []string{"Quotas: the server", "- quotas: "}},
 		"another server":                    {values: `image: {tag: v1.18.2-unprivileged}`, want: []string{"Qdrant 1.18.2 as release q "}},
-		"an old patch":                      {want: []string{"Take Qdrant 1.19.2: "}},
+		"an old patch":                      {values: `image: {tag: v1.19.0}`, want: []string{"Take Qdrant 1.19.2: "}},
 		"an old untested patch":             {values: `image: {tag: v1.20.0, allowUntestedMinor: "1.20"}`, want: []string{"Take Qdrant 1.20.3: "}},
 		"a dense graph":                     {values: `hnsw: {efConstruct: 1024}`, want: []string{"without hnsw_ef keeps 1024 candidates"}},
 		"a max_timeout that loses writes":   {values: `strictMode: {enabled: true, maxTimeout: 5}`, want: []string{"strictMode.maxTimeout is raised to 60"}},
-		"the newest patch":                  {values: `image: {tag: v1.19.2}`, not: []string{"Take Qdrant"}},
+		"the newest patch":                  {not: []string{"Take Qdrant"}},
 		"a server that is not known":        {values: `image: {tag: latest}`, want: []string{"Qdrant as release q "}},
-		"where to look":                     {want: []string{"CreateContainerConfigError", "ImagePullBackOff", images.QdrantDefault, "Pending", "get pvc"}},
+		"where to look":                     {want: []string{"CreateContainerConfigError", "ImagePullBackOff", images.QdrantInstalled, "Pending", "get pvc"}},
 	}, func(t *testing.T, c struct {
 		values  string
 		options []chart.Option

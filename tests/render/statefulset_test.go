@@ -114,7 +114,7 @@ func TestStatefulSet(t *testing.T) {
 				assert.Equal(t, "stork", pod.SchedulerName)
 			}},
 		"the image": {want: func(t *testing.T, o chart.Objects) {
-			assert.Equal(t, images.QdrantDefault, o.Server(t).Image)
+			assert.Equal(t, images.QdrantInstalled, o.Server(t).Image)
 			assert.Equal(t, corev1.PullIfNotPresent, o.Server(t).ImagePullPolicy)
 		}},
 		"another tag": {values: `{image: {repository: example.org/qdrant, tag: v1.18.2, pullPolicy: Always}, imagePullSecrets: [{name: registry}]}`, want: func(t *testing.T, o chart.Objects) {

@@ -20,7 +20,7 @@ import (
 var mistakes = map[string]refusal{
 	"an official name":                {values: `replicaCount: 3`, want: []string{"replicaCount: is a value of the official chart; set replicas"}},
 	"an official release at 0":        {live: officialRelease()[:1], want: []string{"has no pod"}},
-	"a newer official server":         {live: officialRelease("v1.19.0", "v1.19.1"), want: []string{"image.tag=v1.19.1-unprivileged"}},
+	"a newer official server":         {live: officialRelease("v1.19.0", "v1.19.3"), want: []string{"image.tag=v1.19.3-unprivileged"}},
 	"an old official server":          {live: officialRelease("v1.19.0", "v1.17.1"), want: []string{"would skip a minor version"}},
 	"an unknown official server":      {live: officialRelease("v1.19.0", "latest"), want: []string{"does not say its version"}},
 	"an official storageSubPath":      {live: officialRelease("name: qdrant-storage", "name: qdrant-storage, subPath: a"), want: []string{"would find no data"}},
@@ -151,7 +151,7 @@ var mistakes = map[string]refusal{
 	"an allowed server that skips one": {values: `image: {tag: v1.20.0, allowUntestedMinor: "1.20"}`, live: running("docker.io/qdrant/qdrant:v1.18.3"),
 		want: []string{"image.tag: ", "would skip a minor version"}},
 	"a skipped version of the server": {live: running("docker.io/qdrant/qdrant:v1.17.1-unprivileged"),
-		want: []string{"image.tag: Qdrant 1.17.1 runs now, and an upgrade to 1.19.0 would skip a minor version", "; set image.tag to the latest patch of 1.18 first"}},
+		want: []string{"image.tag: Qdrant 1.17.1 runs now, and an upgrade to 1.19.2 would skip a minor version", "; set image.tag to the latest patch of 1.18 first"}},
 	"two versions of the server back": {values: `image: {tag: v1.18.3}`, live: running("registry:5000/qdrant:v1.20.1@sha256:" + strings.Repeat("ab", 32)),
 		want: []string{"image.tag: Qdrant 1.20.1 runs now, and cannot go back to 1.18.3", "; set image.tag to the version that runs, or restore a backup"}},
 	"a margin above the limit": {values: `quotas: {enabled: true, maxDiskUsagePercent: 5, releaseMarginPercent: 5}`,

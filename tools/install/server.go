@@ -28,6 +28,6 @@ func describeServer(chartFile string, values preflight.Values) (string, error) {
 	tag, _ := image["tag"].(string)
 	return fmt.Sprintf("%s; the newest patches are %s (image.tag) and %s (with image.allowUntestedMinor)",
 		cmp.Or(digest, tag, chart.AppVersion),
-		chart.Annotations["qdrant-shepherd.io/newest-patch"],
+		chart.AppVersion,
 		chart.Annotations["qdrant-shepherd.io/newest-untested-patch"]), nil
 }

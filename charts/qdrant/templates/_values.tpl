@@ -1,6 +1,6 @@
 {{/*
 Replaces .Values with a complete copy that has only today's keys. Every template begins with it, and the first one does the work.
-It also sets .Deprecated, the lines for the notes, and .Conflicts and .EmptyAuth for qdrant.validate.
+It also sets .Deprecated and .ReplacedImage for the notes, and .Conflicts and .EmptyAuth for qdrant.validate.
 */}}
 {{- define "qdrant.values" -}}
 {{- if not (hasKey . "Deprecated") -}}
@@ -13,6 +13,21 @@ It also sets .Deprecated, the lines for the notes, and .Conflicts and .EmptyAuth
 {{- if has (kindOf .value) (list "float64" "int64" "int" "bool") -}}{{- $_ := set . "value" (toJson .value) -}}{{- end -}}
 {{- end -}}
 {{- include "qdrant.values.deprecated" (dict "root" . "behavior" $defaults.autoscaling.keys.behavior.default) -}}
+{{- include "qdrant.values.proxyImage" (dict "root" . "keys" $defaults.proxy.keys.image.keys) -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+Replaces the nginx that earlier charts installed, which `--reuse-values` keeps. It has a flaw in HTTP/2, and its repository
+gets no more versions, so it lacks today's default tag too. A digest says that the user has chosen the image.
+*/}}
+{{- define "qdrant.values.proxyImage" -}}
+{{- $image := .root.Values.proxy.image -}}
+{{- $earlier := and (eq $image.repository "docker.io/nginxinc/nginx-unprivileged") (has $image.tag (list "1.30.0" "1.30.6" .keys.tag.default)) -}}
+{{- if and $earlier (not $image.digest) -}}
+{{- $_ := set .root "ReplacedImage" (include "qdrant.proxy.image" .root) -}}
+{{- $_ := set $image "repository" .keys.repository.default -}}
+{{- $_ := set $image "tag" .keys.tag.default -}}
 {{- end -}}
 {{- end }}
 

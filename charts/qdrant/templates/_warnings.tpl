@@ -15,6 +15,7 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
 {{- include "qdrant.warnings.entrance" . }}
+{{- if $v.proxy.enabled }}{{ include "qdrant.warnings.proxyImage" . }}{{ end }}
 {{- if $v.loadBalancer.enabled }}{{ include "qdrant.warnings.affinity" . }}{{ end }}
 {{- include "qdrant.warnings.cpuTarget" . }}
 {{- if $v.nodeFailure.enabled }}{{ include "qdrant.warnings.nodeFailure" . }}{{ end }}
@@ -92,5 +93,18 @@ the HorizontalPodAutoscaler adds pods only above {{ $grows }}m of CPU, which a n
 {{- if or $unbounded (gt (min $build ($limit | default $build)) $grows) }}
 an index build can exceed the {{ $grows }}m of CPU above which the HorizontalPodAutoscaler adds pods. Set performance.optimizerCpuBudget to fewer cores, or raise the target.
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* nginx 1.30.7 and 1.31.9 mend CVE-2026-123007 and CVE-2026-123633. A tag without a patch follows the newest one. */}}
+{{- define "qdrant.warnings.proxyImage" -}}
+{{- $image := .Values.proxy.image -}}
+{{- with .ReplacedImage }}
+the proxy runs {{ include "qdrant.proxy.image" $ }} instead of {{ . }}, whose repository has no fix for a flaw in HTTP/2 (CVE-2026-123007).
+{{- end }}
+{{- $version := include "qdrant.tagVersion" $image.tag | default "999.0.0" }}
+{{- $flawed := regexMatch "^v?[0-9]+\\.[0-9]+\\.[0-9]" $image.tag | ternary "<1.30.7 || >=1.31.0 <1.31.9" "<1.30.0" }}
+{{- if semverCompare $flawed $version }}
+nginx {{ $image.tag }} has a flaw in HTTP/2 that needs no key (CVE-2026-123007). Set proxy.image to 1.30.7, 1.31.9 or later{{ if $image.digest }}, and its tag to the version of its digest{{ end }}.
 {{- end }}
 {{- end }}

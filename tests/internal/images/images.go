@@ -16,39 +16,44 @@ import (
 )
 
 const (
-	// QdrantDefault is the image in the chart and the compose file. `make generate` sets its version.
-	QdrantDefault = "docker.io/qdrant/qdrant:v1.19.0-unprivileged"
+	// QdrantInstalled is the image in the chart and the compose file.
+	QdrantInstalled = "docker.io/qdrant/qdrant:v" + serverversion.Newest + "-unprivileged"
+	// QdrantTested is the image that the tests run instead.
+	QdrantTested = QdrantRoot + "-unprivileged"
 	// QdrantRoot is the same server in the image that runs as root by default. The pods of the chart run it as any
 	// user.
-	QdrantRoot = "docker.io/qdrant/qdrant:v1.19.0"
+	QdrantRoot = "docker.io/qdrant/qdrant:v" + serverversion.Tested
 	// Shepherd is the image that `make image` builds and values-kind.yaml names. It is in no registry.
 	Shepherd = "docker.io/library/qdrant-shepherd:dev"
 	// MetricsServer provides the metrics for the HorizontalPodAutoscaler in the autoscaling tests.
 	MetricsServer = "registry.k8s.io/metrics-server/metrics-server:v0.9.0"
 	// Nginx is the image of the proxy in values.yaml and in compose.proxy.yaml.
-	Nginx = "docker.io/nginxinc/nginx-unprivileged:1.30.6"
+	Nginx = "docker.io/nginx/nginx-unprivileged:1.30.8"
 )
 
-// Qdrant returns the image of the server: E2E_QDRANT_IMAGE, or that of the chart. Probe pods use its bash.
+// Qdrant returns the image of the server: E2E_QDRANT_IMAGE, or the tested one. Probe pods use its bash.
 func Qdrant() string {
 	if image := os.Getenv("E2E_QDRANT_IMAGE"); image != "" {
 		return image
 	}
-	return QdrantDefault
+	return QdrantTested
 }
 
-// QdrantValues returns the values of the chart for the image of Qdrant(), or "" if that is the default.
+// QdrantValues returns the values of the chart for the image of Qdrant().
 func QdrantValues() string {
 	image := Qdrant()
-	if image == QdrantDefault {
-		return ""
-	}
 	colon := strings.LastIndex(image, ":")
 	repository, tag := image[:colon], image[colon+1:]
 	if minor := serverversion.Parse(tag); minor.Later() {
 		return fmt.Sprintf("image: {repository: %q, tag: %q, allowUntestedMinor: %q}", repository, tag, minor)
 	}
 	return fmt.Sprintf("image: {repository: %q, tag: %q}", repository, tag)
+}
+
+// NginxValues returns the values of the chart for the image Nginx.
+func NginxValues() string {
+	repository, tag, _ := strings.Cut(Nginx, ":")
+	return fmt.Sprintf("proxy: {image: {repository: %q, tag: %q}}", repository, tag)
 }
 
 // Node returns the image for the nodes of kind: KIND_NODE_IMAGE, or the default of kind.
@@ -90,4 +95,4 @@ func Present(ctx context.Context, names ...string) error {
 }
 
 // Version returns the version of the server in these images, such as 1.18.3.
-func Version() string { return strings.TrimPrefix(QdrantRoot, "docker.io/qdrant/qdrant:v") }
+func Version() string { return serverversion.Tested }

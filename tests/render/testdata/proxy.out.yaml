@@ -1,6 +1,6 @@
 ---
 # templates/NOTES.txt
-Qdrant 1.19.0 as release q in namespace qdrant-test:
+Qdrant 1.19.2 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
 Connect (docs/connect.md has a program for each language)
@@ -31,7 +31,7 @@ Protections that are off
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.0-unprivileged cannot be pulled: image.*, imagePullSecrets
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
   Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
 ---
 # templates/configmap.yaml
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   production.yaml: |
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -184,7 +184,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   maxUnavailable: 1
@@ -207,7 +207,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   nginx.conf: |
@@ -517,7 +517,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-proxy
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 2
@@ -563,7 +563,7 @@ spec:
       terminationGracePeriodSeconds: 120
       containers:
         - name: nginx
-          image: "docker.io/nginxinc/nginx-unprivileged:1.30.6"
+          image: "docker.io/nginx/nginx-unprivileged:1.30.8"
           imagePullPolicy: IfNotPresent
           command: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
           ports:
@@ -625,7 +625,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -667,7 +667,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   maxUnavailable: 1
@@ -691,7 +691,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-proxy
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   
@@ -716,7 +716,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   
@@ -743,7 +743,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -770,7 +770,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -799,7 +799,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: LoadBalancer
@@ -827,7 +827,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: ClusterIP
@@ -853,7 +853,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
@@ -869,7 +869,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 3
@@ -933,7 +933,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: qdrant
-          image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+          image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
           # The last line of the script says why the server does not start.
@@ -1065,7 +1065,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -1103,7 +1103,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-test
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
     helm.sh/hook: test
@@ -1122,7 +1122,7 @@ spec:
   serviceAccountName: "q-qdrant"
   containers:
     - name: test
-      image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
       imagePullPolicy: IfNotPresent
       env:
         - name: NAMESPACE

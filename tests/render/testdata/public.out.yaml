@@ -1,6 +1,6 @@
 ---
 # templates/NOTES.txt
-Qdrant 1.19.0 as release q in namespace qdrant-test:
+Qdrant 1.19.2 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
 Connect (docs/connect.md has a program for each language)
@@ -44,7 +44,7 @@ Protections that are off
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.0-unprivileged cannot be pulled: image.*, imagePullSecrets
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
   Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
 ---
 # templates/configmap.yaml
@@ -59,7 +59,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   production.yaml: |
@@ -135,7 +135,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   parentRefs:
@@ -159,7 +159,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   parentRefs:
@@ -184,7 +184,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   ingressClassName: "nginx"
@@ -216,7 +216,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -282,7 +282,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   maxUnavailable: 1
@@ -307,7 +307,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -335,7 +335,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
     qdrant-shepherd.io/release: q
 spec:
@@ -366,7 +366,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: LoadBalancer
@@ -397,7 +397,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: ClusterIP
@@ -424,7 +424,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
@@ -440,7 +440,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   # Select only the headless Service, which lists every pod once, whether the pod is ready or not.
@@ -478,7 +478,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 3
@@ -542,7 +542,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: qdrant
-          image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+          image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
           # The last line of the script says why the server does not start.

@@ -1,6 +1,6 @@
 ---
 # templates/NOTES.txt
-Qdrant 1.19.0 as release q in namespace qdrant-test:
+Qdrant 1.19.2 as release q in namespace qdrant-test:
 1 peer, new collections keep 1 copy of each shard.
 
 Connect (docs/connect.md has a program for each language)
@@ -32,7 +32,7 @@ Protections that are off
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.0-unprivileged cannot be pulled: image.*, imagePullSecrets
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
   Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
 ---
 # templates/configmap.yaml
@@ -47,7 +47,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   production.yaml: |
@@ -119,7 +119,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -172,7 +172,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: ClusterIP
@@ -198,7 +198,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 1
@@ -242,7 +242,7 @@ spec:
       terminationGracePeriodSeconds: 120
       containers:
         - name: qdrant
-          image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+          image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
           # The last line of the script says why the server does not start.
@@ -345,7 +345,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-test
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
     helm.sh/hook: test
@@ -364,7 +364,7 @@ spec:
   serviceAccountName: "default"
   containers:
     - name: test
-      image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
       imagePullPolicy: IfNotPresent
       env:
         - name: NAMESPACE

@@ -1,6 +1,6 @@
 ---
 # templates/NOTES.txt
-Qdrant 1.19.0 as release q in namespace qdrant-test:
+Qdrant 1.19.2 as release q in namespace qdrant-test:
 1 peer, new collections keep 1 copy of each shard.
 
 Connect (docs/connect.md has a program for each language)
@@ -37,7 +37,7 @@ Protections that are off
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.0-unprivileged cannot be pulled: image.*, imagePullSecrets
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
   Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
 ---
 # templates/configmap.yaml
@@ -52,7 +52,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   production.yaml: |
@@ -123,7 +123,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -188,7 +188,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -215,7 +215,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -243,7 +243,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: ClusterIP
@@ -269,7 +269,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
@@ -285,7 +285,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 1
@@ -329,7 +329,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: qdrant
-          image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+          image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
           # The last line of the script says why the server does not start.
@@ -451,7 +451,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -489,7 +489,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-test
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
     helm.sh/hook: test
@@ -508,7 +508,7 @@ spec:
   serviceAccountName: "q-qdrant"
   containers:
     - name: test
-      image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
       imagePullPolicy: IfNotPresent
       env:
         - name: NAMESPACE

@@ -1,6 +1,6 @@
 ---
 # templates/NOTES.txt
-Qdrant 1.19.0 as release q in namespace qdrant-test:
+Qdrant 1.19.2 as release q in namespace qdrant-test:
 3 peers, new collections keep 2 copies of each shard.
 
 Connect (docs/connect.md has a program for each language)
@@ -33,7 +33,7 @@ Protections that are off
 
 If a pod does not become ready
   ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.0-unprivileged cannot be pulled: image.*, imagePullSecrets
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
   Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
 ---
 # templates/configmap.yaml
@@ -48,7 +48,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 data:
   production.yaml: |
@@ -121,7 +121,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -184,7 +184,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   maxUnavailable: 1
@@ -209,7 +209,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -236,7 +236,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   clusterIP: None
@@ -264,7 +264,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   type: ClusterIP
@@ -290,7 +290,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
@@ -306,7 +306,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   replicas: 3
@@ -370,7 +370,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: qdrant
-          image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+          image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
           imagePullPolicy: IfNotPresent
           command: [/bin/bash, /qdrant/config/start.sh]
           # The last line of the script says why the server does not start.
@@ -492,7 +492,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
   podSelector:
@@ -530,7 +530,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: qdrant-test
     app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.0
+    app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
     helm.sh/hook: test
@@ -549,7 +549,7 @@ spec:
   serviceAccountName: "q-qdrant"
   containers:
     - name: test
-      image: docker.io/qdrant/qdrant:v1.19.0-unprivileged
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
       imagePullPolicy: IfNotPresent
       env:
         - name: NAMESPACE

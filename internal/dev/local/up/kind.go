@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/kind/pkg/cluster"
 
-	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/kindload"
 )
 
@@ -61,13 +60,9 @@ func (k *kind) buildImage(ctx context.Context) error {
 	return nil
 }
 
-// serverImage returns the chart's image of Qdrant after it is in the Docker engine.
+// serverImage returns the image of the tested version of Qdrant after it is in the Docker engine.
 func (k *kind) serverImage(ctx context.Context, screen *screen) (string, error) {
-	chart, err := helm.Load(k.settings.chart())
-	if err != nil {
-		return "", err
-	}
-	image := "docker.io/qdrant/qdrant:v" + chart.Metadata.AppVersion + "-unprivileged"
+	const image = "docker.io/qdrant/qdrant:" + serverTag
 	if exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
 		return image, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/helm"
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 )
 
 func (s Settings) chart() string { return filepath.Join(s.Root, "charts", "qdrant") }
@@ -56,6 +57,9 @@ func saveAuthorities(ctx context.Context, api kubernetes.Interface, file string)
 	return nil
 }
 
+// serverTag is that of the tested version, which is also the one that is downloaded.
+const serverTag = "v" + serverversion.Tested + "-unprivileged"
+
 // install installs the release, or upgrades the existing one.
 func install(ctx context.Context, settings Settings, api kubernetes.Interface, over map[string]any, screen *screen) error {
 	chart, err := helm.Load(settings.chart())
@@ -68,6 +72,7 @@ func install(ctx context.Context, settings Settings, api kubernetes.Interface, o
 	}
 	// The autoscaler needs metrics-server, which neither world has.
 	values = chartutil.MergeTables(map[string]any{"autoscaling": map[string]any{"enabled": false}}, values)
+	values = chartutil.MergeTables(map[string]any{"image": map[string]any{"tag": serverTag}}, values)
 	values = chartutil.MergeTables(over, values)
 	client, err := helm.New(settings.kubeconfig(), namespace, func(config *rest.Config) { config.WarningHandler = rest.NoWarnings{} })
 	if err != nil {
