@@ -16,9 +16,6 @@ Test it            helm test q -n qdrant-test
 Clients that can connect (networkPolicy.clients)
   - podSelector: {}
 
-Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
-The chart's tests have not run on that patch.
-
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)

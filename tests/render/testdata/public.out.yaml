@@ -30,9 +30,6 @@ WARNING: the Ingress would send plain text to a backend that accepts only TLS. S
 WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
   Set that label in metrics.serviceMonitor.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
 
-Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
-The chart's tests have not run on that patch.
-
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
   - volume snapshots (volumeSnapshots.enabled)

@@ -17,9 +17,6 @@ A search without hnsw_ef keeps 1024 candidates, which is slow: send one, or take
 Clients that can connect (networkPolicy.clients)
   - podSelector: {}
 
-Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
-The chart's tests have not run on that patch.
-
 Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)

@@ -25,9 +25,6 @@ Clients that can connect (networkPolicy.clients)
 WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
   Set that label in metrics.serviceMonitor.labels and metrics.prometheusRule.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
 
-Take Qdrant 1.19.2: the later patches fix faults in consistency, consensus and security (image.tag=v1.19.2-unprivileged).
-The chart's tests have not run on that patch.
-
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - volume snapshots (volumeSnapshots.enabled)
