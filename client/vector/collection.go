@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/qdrant/go-client/qdrant"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
@@ -83,10 +85,23 @@ func optionalVectors(schema codec.Schema) *qdrant.WithVectorsSelector {
 	}
 }
 
+// confirmExists asks in the way that the chart's proxy sends to the same server as a delete. Any other server may still describe a
+// collection that has just been deleted.
+func (c *Collection[T]) confirmExists(ctx context.Context) error {
+	there, err := c.db.Raw().CollectionExists(ctx, c.name)
+	if err == nil && !there {
+		return status.Error(codes.NotFound, "it has just been deleted")
+	}
+	return err
+}
+
 // establish creates the collection, or checks it against the schema and creates missing payload indexes.
 func (c *Collection[T]) establish(ctx context.Context, wanted settings) error {
 	act := "opening collection " + c.name
 	info, err := c.db.Raw().GetCollectionInfo(ctx, c.name)
+	if err == nil && !wanted.mustExist {
+		err = c.confirmExists(ctx)
+	}
 	switch err = wrap(act, err); {
 	case err == nil:
 	case !errors.Is(err, ErrNotFound) || wanted.mustExist:
@@ -365,8 +380,8 @@ func (db *DB) HasCollection(ctx context.Context, name string) (bool, error) {
 // DropCollection deletes a collection with all its points. It returns no error if the collection does not exist. It
 // does not accept an alias.
 //
-// The server answers before all peers have applied the delete. On a cluster, an Open of the same name right afterwards
-// can still find the old collection, and then creates none.
+// The server answers before all peers have applied the delete. Without the chart's proxy and shepherd, an Open of the same
+// name right afterwards can still find the old collection on a cluster, and then creates none.
 func (db *DB) DropCollection(ctx context.Context, name string) error {
 	err := wrap("deleting collection "+name, db.Raw().DeleteCollection(ctx, name))
 	if errors.Is(err, ErrNotFound) {
