@@ -71,6 +71,7 @@ func TestProxy(t *testing.T) {
 	t.Run("it_is_the_only_way_in", p.testOnlyWayIn)
 	t.Run("headers_and_ids", p.testIDs)
 	t.Run("an_upload_larger_than_its_memory", p.testUpload)
+	t.Run("checked_requests", p.testChecks)
 	t.Run("errors_of_grpc", func(t *testing.T) {
 		_, err := d.connect(t, "wrong").ListCollections(t.Context())
 		assert.Equal(t, codes.Unauthenticated.String(), status.Code(err).String(), "of the server: %v", err)
@@ -176,9 +177,23 @@ func (p *proxied) testIDs(t *testing.T) {
 	audit, _, err := p.command(t.Context(), "audit", "--request", id)
 	require.NoError(t, err)
 	assert.Regexp(t, `list_collections .* ok +`+id, audit)
-	for name, text := range map[string]string{"the proxy": proxy, "the servers": server, "the audit log": audit, "shepherd": logs(p.pods(t), "shepherd-proxy-metrics")} {
+	for name, text := range map[string]string{"the proxy": proxy, "the servers": server, "the audit log": audit, "shepherd": logs(p.pods(t), "shepherd-proxy-metrics") + logs(p.pods(t), "shepherd-proxy-checks")} {
 		assert.NotContains(t, text, p.keys["api-key"], name)
 	}
+}
+
+// testChecks shows that the sidecar reaches the servers through the network policy. tests/proxy has its decisions.
+func (p *proxied) testChecks(t *testing.T) {
+	send := func(method, path, body string) resttest.Answer {
+		return p.call(t, method, "/collections/checked"+path, strings.NewReader(body), "Content-Type", "application/json")
+	}
+	created := send(http.MethodPut, "?timeout=60", `{"replication_factor": 2, "write_consistency_factor": 1}`)
+	require.Equal(t, http.StatusOK, created.StatusCode, created.Text)
+	changed := send(http.MethodPatch, "", `{"hnsw_config": {"m": 8}}`)
+	assert.Equal(t, http.StatusOK, changed.StatusCode, changed.Text)
+	_, err := p.connect(t, p.keys["api-key"]).CreateSnapshot(t.Context(), "checked")
+	assert.ErrorContains(t, err, "only 2 of its 3 shards")
+	assert.Equal(t, http.StatusOK, send(http.MethodDelete, "", "").StatusCode)
 }
 
 // testUpload sends a snapshot that is larger than the memory limit of the proxy.

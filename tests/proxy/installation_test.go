@@ -16,15 +16,21 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
-// installation is one real server behind nginx, both configured as in the default installation, with shepherd's certificate.
+// installation is real servers behind nginx, all configured as in the default installation, with shepherd's certificate.
 type installation struct {
 	*nginx
 	objects chart.Objects
-	server  profile.Addresses
+	cluster *qdrantprocess.Cluster
+	server  profile.Addresses // the first one
 	trust   *tls.Config
 }
 
 func install(t *testing.T, values string) installation {
+	t.Helper()
+	return installPeers(t, 1, values)
+}
+
+func installPeers(t *testing.T, peers int, values string) installation {
 	t.Helper()
 	servertest.RequireBinary(t)
 	objects := chart.Render(t, values, chart.DefaultInstallation())
@@ -39,11 +45,15 @@ func install(t *testing.T, values string) installation {
 	require.NoError(t, err)
 	config := objects.ConfigMap(t, chart.Fullname).Data["production.yaml"]
 	options := qdrantprocess.Options{TLS: directory, Env: []string{"QDRANT__STORAGE__QUOTAS__ENABLED=false"}} // the disk may be full
-	cluster, err := profile.Start(t.Context(), directory, 1, config, options)
+	cluster, err := profile.Start(t.Context(), directory, peers, config, options)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
-	server := profile.AddressesOf(cluster.Servers[0])
-	return installation{nginx: startRendered(t, directory, objects, server, server), objects: objects, server: server, trust: trust}
+	var servers []profile.Addresses
+	for _, server := range cluster.Servers {
+		servers = append(servers, profile.AddressesOf(server))
+	}
+	proxy := startRendered(t, directory, objects, servers[0], servers...)
+	return installation{nginx: proxy, objects: objects, cluster: cluster, server: servers[0], trust: trust}
 }
 
 func (i installation) restClient(t *testing.T) *http.Client {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
@@ -85,7 +86,7 @@ func TestSnapshotsGoToTheFirstPod(t *testing.T) {
 	}
 
 	require.NoError(t, proxy.CreateCollection(t.Context(), "c", clusterapi.Object{}))
-	resttest.OK(t, key, "PUT", first.URL()+"/collections/c", "{}")
+	resttest.OK(t, key, "PUT", second.URL()+"/collections/c", "{}")
 	created, err := db.CreateSnapshot(t.Context(), "c")
 	require.NoError(t, err)
 	assert.Equal(t, 1, snapshotsOn(first))
@@ -98,4 +99,36 @@ func TestSnapshotsGoToTheFirstPod(t *testing.T) {
 	require.NoError(t, err)
 	assert.Len(t, listed, 1)
 	assert.Equal(t, 1, snapshotsOn(second))
+}
+
+// TestADeletedCollectionIsGone: Given a second server that has not applied the delete of a collection, and gets all other requests;
+// When a client deletes the collection, and creates it unless it exists; Then it is created.
+func TestADeletedCollectionIsGone(t *testing.T) {
+	t.Parallel()
+	servers := qdrantprocess.Start(t, 2, qdrantprocess.Options{Single: true, APIKey: key}).Servers
+	first, late := servers[0], servers[1]
+	n := startBefore(t, first, profile.AddressesOf(late), "spreadRequests: true")
+	const settings, exists = `{"vectors": {"size": 2, "distance": "Cosine"}}`, `"exists":true`
+	resttest.OK(t, key, "PUT", late.URL()+"/collections/c", settings)
+	url := "http://" + n.REST + "/collections/c"
+
+	resttest.OK(t, key, "PUT", url, settings)
+	assert.Contains(t, resttest.OK(t, key, "GET", url+"/exists", ""), exists)
+	resttest.OK(t, key, "DELETE", url+"?timeout=10", "")
+	assert.NotContains(t, resttest.OK(t, key, "GET", url+"/exists", ""), exists)
+
+	type document struct {
+		ID     uint64    `vector:",id"`
+		Vector []float32 `vector:",vector,size=2"`
+	}
+	db, err := vector.Connect(t.Context(), vector.Config{Target: n.GRPC, APIKey: key})
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, db.Close()) })
+	for range 2 {
+		_, err = vector.Open[document](t.Context(), db, "c")
+		require.NoError(t, err)
+		assert.Contains(t, resttest.OK(t, key, "GET", first.URL()+"/collections/c/exists", ""), exists)
+		require.NoError(t, db.DropCollection(t.Context(), "c"))
+		assert.NotContains(t, resttest.OK(t, key, "GET", first.URL()+"/collections/c/exists", ""), exists)
+	}
 }

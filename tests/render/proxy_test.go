@@ -19,7 +19,7 @@ func TestMetricsOfTheProxy(t *testing.T) {
 	const values = "networkPolicy: {enabled: true}\nproxy: {enabled: true, tls: {existingSecret: public}}\nmetrics: {scrapeAnnotations: true, serviceMonitor: {enabled: true}}\n"
 	o := chart.Render(t, withShepherd+values)
 	template := o.Deployment(t, "q-qdrant-proxy").Spec.Template
-	require.Len(t, template.Spec.InitContainers, 1)
+	require.Len(t, template.Spec.InitContainers, 2)
 	sidecar := template.Spec.InitContainers[0]
 	assert.Equal(t, []string{"proxy-metrics"}, sidecar.Args)
 	assert.EqualValues(t, 6338, sidecar.Ports[0].ContainerPort)
@@ -39,10 +39,37 @@ func TestMetricsOfTheProxy(t *testing.T) {
 
 	for name, without := range map[string]string{"shepherd": values, "metrics": withShepherd + "proxy: {enabled: true}\nmetrics: {enabled: false}"} {
 		o := chart.Render(t, without)
-		assert.Empty(t, o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers, name)
+		for _, container := range o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers {
+			assert.Equal(t, "shepherd-proxy-checks", container.Name, name)
+		}
 		assert.Len(t, o.Service(t, "q-qdrant-proxy").Spec.Ports, 2, name)
 		assert.NotContains(t, o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], "syslog", name)
 	}
+}
+
+// The checks do not depend on metrics, and see no key.
+func TestShepherdChecksRequestsBesideTheProxy(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, "metrics: {enabled: false, serviceMonitor: {enabled: false}, prometheusRule: {enabled: false}, dashboard: {enabled: false}}", chart.DefaultInstallation())
+	sidecars := o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers
+	require.Len(t, sidecars, 1)
+	assert.Equal(t, []string{"proxy-checks"}, sidecars[0].Args)
+	require.Len(t, sidecars[0].VolumeMounts, 1)
+	assert.Equal(t, "servers", sidecars[0].VolumeMounts[0].Name)
+	env := map[string]string{}
+	for _, variable := range sidecars[0].Env {
+		env[variable.Name] = variable.Value
+	}
+	assert.Equal(t, sidecars[0].VolumeMounts[0].MountPath+"/ca.crt", env["SHEPHERD_CA_FILE"])
+	config := o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"]
+	assert.Contains(t, config, "proxy_ssl_name "+env["SHEPHERD_SERVER_NAME"]+";")
+	for _, service := range []string{"SHEPHERD_SERVICE", "SHEPHERD_SNAPSHOTS_SERVICE"} {
+		assert.Contains(t, config, "server "+o.Service(t, env[service]).Name+":6333")
+	}
+
+	without := chart.Render(t, "proxy: {enabled: true, spreadRequests: true}")
+	assert.Empty(t, without.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers)
+	assert.NotContains(t, without.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], "upstream checks")
 }
 
 func TestTheProxyHonoursSessionAffinity(t *testing.T) {

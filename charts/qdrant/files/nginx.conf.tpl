@@ -12,6 +12,14 @@ has just stopped.
 {{- $tries := $spread | empty | ternary 3 8 -}}
 {{- $connectTimeout := $spread | empty | ternary "5s" "2s" -}}
 {{- $standby := include "qdrant.standby" . -}}
+{{- $checked := include "qdrant.proxy.checked" . -}}
+{{- $snapshots := $spread | empty | ternary "" "-snapshots" -}}
+{{- $errors := dict
+  "403" "the proxy does not allow this path"
+  "413" "the request is too large"
+  "429" "too many requests"
+  "502" "no server answers"
+  "504" "the server has not answered in time" -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 worker_processes {{ int $proxy.workers }};
 worker_rlimit_nofile 16384; # the soft limit is often 1024, and each call takes two connections
@@ -136,7 +144,27 @@ http {
         "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
         {{- end }}
     }
-
+{{ if $checked }}
+    # The internal location of a request that shepherd checks. $uri would split the name of an alias at an encoded slash.
+    map "$http_x_skip_checks $request_method $request_uri" $route {
+        {{- if $spread }}
+        "~ (PUT|DELETE) /+collections/+[^/?]+/*(\?|$)" /proxy/first-pod;
+        "~ GET /+collections/+[^/?]+/+exists/*(\?|$)" /proxy/first-pod;
+        {{- end }}
+        "~^true " "";
+        "~ PATCH /+collections/+[^/?]+/*(\?|$)" /proxy/checked;
+        "~ (PUT|DELETE) /+collections/+[^/?]+/+vectors/" /proxy/checked;
+        "~ POST /+collections/+[^/?]+/+snapshots/*(\?|$)" /proxy/checked;
+        "~ (POST|PUT) /+collections/+[^/?]+/+snapshots/+(upload|recover)/*(\?|$)" /proxy/recovery;
+    }
+    map $refusal $refusal_text {
+        "" '{"status":{"error":"the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"},"time":0}';
+        default $refusal;
+    }
+    upstream checks {
+        server 127.0.0.1:6341 max_fails=0;
+    }
+{{ end }}
     # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
     map "$status$upstream_http_retry_after" $retry_after {
         429 1;
@@ -222,12 +250,7 @@ http {
         {{- include "qdrant.proxy.limits" . | nindent 8 }}
 
         # Errors of the proxy look like those of the server.
-        {{- range $code, $text := dict
-          "403" "the proxy does not allow this path"
-          "413" "the request is too large"
-          "429" "too many requests"
-          "502" "no server answers"
-          "504" "the server has not answered in time" }}
+        {{- range $code, $text := $errors }}
         error_page {{ $code }} @{{ $code }};
         location @{{ $code }} {
             return {{ $code }} '{"status":{"error":"{{ $text }}"},"time":0}';
@@ -246,13 +269,7 @@ http {
         {{- end }}
 
         proxy_http_version 1.1;
-        proxy_set_header Connection "";
-        proxy_set_header Host $host;
-        proxy_set_header X-Request-Id $id;
-        proxy_set_header Referer "request:$id"; # the server logs this header, and no ids
-        proxy_set_header X-Forwarded-For $remote_addr;
-        proxy_set_header Forwarded ""; # the server would believe it
-        proxy_set_header X-Forwarded-Proto $scheme;
+        {{- include "qdrant.proxy.requestHeaders" . | nindent 8 }}
         proxy_connect_timeout {{ $connectTimeout }};
         proxy_read_timeout 5m;
         # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
@@ -264,6 +281,9 @@ http {
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "proxy") | nindent 8 }}
         {{- end }}
         location / {
+            {{- if $checked }}
+            {{- include "qdrant.proxy.route" . | nindent 12 }}
+            {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
         }
         {{- if .Values.standby.role }}
@@ -297,8 +317,61 @@ http {
             {{- if $spread }}
             proxy_connect_timeout 4s;
             {{- end }}
-            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ if $spread }}-snapshots{{ end }};
+            {{- if $checked }}
+            {{- include "qdrant.proxy.route" . | nindent 12 }}
+            {{- end }}
+            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }};
         }
+        {{- if $checked }}
+        {{- if $spread }}
+        # A server answers a delete before the others have applied it, so they would still say that the collection exists.
+        location = /proxy/first-pod {
+            internal;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest-snapshots$request_uri;
+        }
+        {{- end }}
+        # Shepherd passes these on itself. A change may wait for the optimizers first.
+        location = /proxy/checked {
+            internal;
+            proxy_read_timeout 1h;
+            proxy_pass http://checks$request_uri;
+        }
+        # Shepherd is only asked, and never gets the snapshot.
+        location = /proxy/recovery {
+            internal;
+            client_max_body_size 0;
+            auth_request /proxy/may-recover;
+            auth_request_set $refusal_status $upstream_status;
+            auth_request_set $refusal $upstream_http_x_refusal;
+            # auth_request turns all other refusals into 500.
+            error_page 401 403 500 = @refused;
+            {{- range $code, $_ := omit $errors "403" }}
+            error_page {{ $code }} @{{ $code }};
+            {{- end }}
+            proxy_read_timeout 1h;
+            {{- if $spread }}
+            proxy_connect_timeout 4s;
+            {{- end }}
+            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }}$request_uri;
+        }
+        location = /proxy/may-recover {
+            internal;
+            client_max_body_size 0;
+            proxy_pass_request_body off;
+            {{- include "qdrant.proxy.requestHeaders" . | nindent 12 }}
+            proxy_set_header Content-Length "";
+            proxy_pass http://checks$request_uri;
+        }
+        location @refused {
+            lingering_time 1h; # most clients read the answer only after they have sent the whole snapshot
+            {{- range list 401 403 409 }}
+            if ($refusal_status = {{ . }}) {
+                return {{ . }} $refusal_text;
+            }
+            {{- end }}
+            return 503 $refusal_text;
+        }
+        {{- end }}
     }
 
     # gRPC.
@@ -356,13 +429,33 @@ http {
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-searches;
         }
         {{- end }}
+        {{- if $checked }}
+        {{- if $spread }}
+        location ~ ^/qdrant\.Collections/(Create|Delete|CollectionExists)$ {
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-snapshots;
+        }
+        {{- end }}
+        location ~ ^/qdrant\.(Collections/Update|Points/(Create|Delete)VectorName)$ {
+            grpc_read_timeout 1h;
+            {{- include "qdrant.proxy.checkCall" . | nindent 12 }}
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
+        }
+        location ~ ^/qdrant\.Snapshots/Create$ {
+            grpc_read_timeout 1h;
+            {{- if $spread }}
+            grpc_connect_timeout 4s;
+            {{- end }}
+            {{- include "qdrant.proxy.checkCall" . | nindent 12 }}
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc{{ $snapshots }};
+        }
+        {{- end }}
         # Snapshots take their time, as on REST.
         location ~ ^/qdrant\.Snapshots/{{ if not $proxy.administration }}(Create|List|Delete)${{ end }} {
             grpc_read_timeout 1h;
             {{- if $spread }}
             grpc_connect_timeout 4s;
             {{- end }}
-            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc{{ if $spread }}-snapshots{{ end }};
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc{{ $snapshots }};
         }
         {{- if $proxy.administration }}
         location / {

@@ -143,6 +143,17 @@ Usage: {{ include "qdrant.proxy.listen" (dict "root" . "port" 6333) }}
 {{ $host }}{{ .port }}{{ if $tls }} ssl{{ end }}{{ if or .http2 $tls }} http2{{ end }}{{ if $proxy.proxyProtocol }} proxy_protocol{{ end }}{{ if $host }} ipv6only=off{{ end }}
 {{- end }}
 
+{{/* The headers of a REST request to a server. A location that sets one more inherits none. */}}
+{{- define "qdrant.proxy.requestHeaders" -}}
+proxy_set_header Connection "";
+proxy_set_header Host $host;
+proxy_set_header X-Request-Id $id;
+proxy_set_header Referer "request:$id"; # the server logs this header, and no ids
+proxy_set_header X-Forwarded-For $remote_addr;
+proxy_set_header Forwarded ""; # the server would believe it
+proxy_set_header X-Forwarded-Proto $scheme;
+{{- end }}
+
 {{- define "qdrant.proxy.limits" -}}
 {{- with .Values.proxy.limits -}}
 limit_req zone=address burst={{ int .burst }} nodelay;

@@ -47,7 +47,7 @@ spec:
       # Calls that are under way have this long to end.
       terminationGracePeriodSeconds: 120
       {{- $gated := eq (toString .Values.standby.role) "primary" }}
-      {{- if or $gated (include "qdrant.proxy.measured" .) }}
+      {{- if or $gated (include "qdrant.proxy.checked" .) }}
       initContainers:
       {{- end }}
       {{- if $gated }}
@@ -55,6 +55,9 @@ spec:
       {{- end }}
       {{- if include "qdrant.proxy.measured" . }}
         {{- include "qdrant.proxy.metricsContainer" . | nindent 8 }}
+      {{- end }}
+      {{- if include "qdrant.proxy.checked" . }}
+        {{- include "qdrant.proxy.checksContainer" . | nindent 8 }}
       {{- end }}
       containers:
         - name: nginx

@@ -116,6 +116,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("await-promotion", "Wait until this cluster may take writes (init container of the proxy)", none, &awaitPromotionOptions{}),
 		cmd("slo", "Probe the availability, latency and recall of the collections in slo.collections", none, &sloOptions{}),
 		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
+		cmd("proxy-checks", "Look at the cluster before requests that would give wrong data (sidecar of the proxy)", none, &proxyChecksOptions{}),
 		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
@@ -192,7 +193,7 @@ func untilStopped(ctx context.Context, err error) error {
 }
 
 // daemons log to standard output, which they use for nothing else; commands for people log to standard error.
-var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "slo": true, "follow": true, "proxy-metrics": true}
+var daemons = map[string]bool{"start": true, "watch": true, "tend": true, "slo": true, "follow": true, "proxy-metrics": true, "proxy-checks": true}
 
 // jobs take long, so they log their progress too.
 var jobs = map[string]bool{"backup": true, "restore": true, "verify": true, "prune": true, "take": true}

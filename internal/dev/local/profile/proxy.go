@@ -18,10 +18,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
 // Addresses are those of a server, a Service or the proxy, as host:port.
-type Addresses struct{ REST, GRPC string }
+type Addresses = proxychecks.Addresses
 
 // AddressesOf returns those of a server.
 func AddressesOf(server *qdrantprocess.Server) Addresses {
@@ -37,6 +38,9 @@ type Proxy struct {
 	// Directory has access.log, and the certificate.
 	Directory string
 	process   *childprocess.Process
+	// checks is the address of shepherd's checks.
+	checks     string
+	stopChecks func() error
 }
 
 // FindNginx returns the path of NGINX_BIN, or of the nginx on the PATH.
@@ -48,8 +52,8 @@ func FindNginx() (string, error) {
 	return path, nil
 }
 
-// StartProxy runs nginx with a rendered configuration. A Service without session affinity leads to each of spread in turn,
-// and any other one to server.
+// StartProxy runs nginx with a rendered configuration, and shepherd's checks beside it. A Service without session affinity leads
+// to each of spread in turn, and any other one to server.
 func StartProxy(ctx context.Context, directory, config string, server Addresses, spread ...Addresses) (*Proxy, error) {
 	binary, err := FindNginx()
 	if err != nil {
@@ -60,10 +64,16 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 		return nil, err
 	}
 	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
-	p := &Proxy{Addresses: Addresses{address(0), address(1)}, Status: address(2), Measures: address(3), Directory: directory}
+	p := &Proxy{Addresses: Addresses{REST: address(0), GRPC: address(1)}, Status: address(2), Measures: address(3), Directory: directory}
+	if len(spread) == 0 {
+		spread = []Addresses{server}
+	}
+	if err := p.startChecks(ctx, config, server, spread); err != nil {
+		return nil, err
+	}
 	path := filepath.Join(directory, "nginx.conf")
 	if err := os.WriteFile(path, []byte(p.localize(config, server, spread)), 0o600); err != nil {
-		return nil, fmt.Errorf("writing the proxy's configuration: %w", err)
+		return nil, errors.Join(fmt.Errorf("writing the proxy's configuration: %w", err), p.stopChecks())
 	}
 	options := "daemon off;"
 	if os.Getuid() == 0 { // nginx would change to another user, which may not exist
@@ -72,7 +82,7 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 	command := exec.CommandContext(context.WithoutCancel(ctx), binary, "-c", path, "-e", "stderr", "-g", options)
 	p.process, err = childprocess.Start(command, childprocess.Files{Log: filepath.Join(directory, "log")})
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, p.stopChecks())
 	}
 	if err := wait.Until(ctx, "nginx to listen", wait.Options{}, p.listens); err != nil {
 		return nil, errors.Join(err, p.Stop())
@@ -92,25 +102,26 @@ func inTurn(config, service string, servers []Addresses) string {
 	return config
 }
 
+// upstream returns the servers of the Service for all requests but searches and snapshots.
+func upstream(config string, server Addresses, spread []Addresses) []Addresses {
+	// The Service for snapshots exists exactly if this one has no affinity.
+	if strings.Contains(config, "q-qdrant-snapshots") {
+		return spread
+	}
+	return []Addresses{server}
+}
+
 // localize replaces what differs between a pod and this machine.
 func (p *Proxy) localize(config string, server Addresses, spread []Addresses) string {
-	only := []Addresses{server}
-	if len(spread) == 0 {
-		spread = only
-	}
-	upstream := only
-	// The Service for snapshots exists exactly if that for all other requests has no affinity.
-	if strings.Contains(config, "q-qdrant-snapshots") {
-		upstream = spread
-	}
 	config = inTurn(config, "q-qdrant-searches", spread)
-	config = inTurn(config, "q-qdrant-upstream", upstream)
-	config = inTurn(config, "q-qdrant-snapshots", only)
+	config = inTurn(config, "q-qdrant-upstream", upstream(config, server, spread))
+	config = inTurn(config, "q-qdrant-snapshots", []Addresses{server})
 	return strings.NewReplacer(
 		"listen 6333", "listen "+p.REST,
 		"listen 6334", "listen "+p.GRPC,
 		"listen 8080", "listen "+p.Status,
 		"127.0.0.1:6339,", p.Measures+",",
+		"server 127.0.0.1:6341", "server "+p.checks,
 		"include /tmp/resolver.conf;", "",
 		"/tmp/", p.Directory+"/",
 		"/servers/", p.Directory+"/",
@@ -143,5 +154,5 @@ func (p *Proxy) Workers() (workers []procfs.Proc) {
 	return workers
 }
 
-// Stop ends nginx.
-func (p *Proxy) Stop() error { return p.process.Stop(time.Minute) }
+// Stop ends nginx and the checks.
+func (p *Proxy) Stop() error { return errors.Join(p.process.Stop(time.Minute), p.stopChecks()) }

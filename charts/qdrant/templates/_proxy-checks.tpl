@@ -1,0 +1,51 @@
+{{/*
+The checks of the proxy: shepherd looks at the cluster before the requests that Qdrant would answer with wrong data.
+*/}}
+
+{{/* Whether shepherd checks requests beside nginx: "true", or empty. */}}
+{{- define "qdrant.proxy.checked" -}}
+{{- if and .Values.proxy.enabled .Values.shepherd.enabled -}}true{{- end -}}
+{{- end }}
+
+{{/* As a native sidecar, it starts before nginx, and ends after the last request. It gets no API key. */}}
+{{- define "qdrant.proxy.checksContainer" -}}
+- name: shepherd-proxy-checks
+  image: {{ include "qdrant.shepherd.image" . | quote }}
+  imagePullPolicy: {{ .Values.shepherd.image.pullPolicy }}
+  restartPolicy: Always
+  args: [proxy-checks]
+  env:
+    - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+    - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
+    - {name: SHEPHERD_SERVICE, value: {{ include "qdrant.proxy.upstream" . | quote }}}
+    {{- if include "qdrant.proxy.spreadsRequests" . }}
+    - {name: SHEPHERD_SNAPSHOTS_SERVICE, value: {{ include "qdrant.proxy.snapshots" . | quote }}}
+    {{- end }}
+    - {name: SHEPHERD_DOMAIN, value: {{ include "qdrant.headless.domain" (dict "root" .) | quote }}}
+    {{- if eq .Values.tls.mode "strict" }}
+    - {name: SHEPHERD_CA_FILE, value: /authorities/ca.crt}
+    - {name: SHEPHERD_SERVER_NAME, value: {{ include "qdrant.service.domain" (dict "root" . "service" (include "qdrant.fullname" .)) | quote }}}
+    {{- end }}
+  resources:
+    {{- include "qdrant.resources" .Values.shepherd.resources | nindent 4 }}
+  securityContext:
+    {{- toYaml .Values.securityContext | nindent 4 }}
+  {{- if eq .Values.tls.mode "strict" }}
+  volumeMounts:
+    - {name: servers, mountPath: /authorities, readOnly: true}
+  {{- end }}
+{{- end }}
+
+{{/* For a location of REST: sends a request to the internal location that $route names. */}}
+{{- define "qdrant.proxy.route" -}}
+if ($route) {
+    rewrite ^ $route last;
+}
+{{- end }}
+
+{{/* For a location of gRPC. */}}
+{{- define "qdrant.proxy.checkCall" -}}
+if ($http_x_skip_checks != true) {
+    grpc_pass grpc://checks;
+}
+{{- end }}

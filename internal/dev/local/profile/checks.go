@@ -1,0 +1,45 @@
+package profile
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"regexp"
+	"sync"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
+)
+
+var verifiedName = regexp.MustCompile(`proxy_ssl_name (\S+);`)
+
+// startChecks runs what the sidecar of the proxy does, in this process.
+func (p *Proxy) startChecks(ctx context.Context, config string, server Addresses, spread []Addresses) error {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return fmt.Errorf("listening for the checks of the proxy: %w", err)
+	}
+	peers := []string{server.REST}
+	for _, other := range spread {
+		peers = append(peers, other.REST)
+	}
+	options := proxychecks.Options{
+		Servers: upstream(config, server, spread),
+		Peers:   func(context.Context) ([]string, error) { return peers, nil },
+		Log:     slog.New(slog.DiscardHandler),
+	}
+	options.Snapshots = append([]Addresses{server}, options.Servers...)
+	if name := verifiedName.FindStringSubmatch(config); name != nil {
+		options.CAFile, options.ServerName = filepath.Join(p.Directory, "ca.crt"), name[1]
+	}
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	ended := make(chan error, 1)
+	go func() { ended <- proxychecks.Serve(running, listener, options) }()
+	p.checks = listener.Addr().String()
+	p.stopChecks = sync.OnceValue(func() error {
+		stop()
+		return <-ended
+	})
+	return nil
+}

@@ -1,0 +1,56 @@
+package proxychecks
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// skip is the last remedy of a refusal. nginx reads the header, and keeps such a request away from this process.
+const skip = "send the header X-Skip-Checks: true"
+
+// refusal is an answer instead of the server's.
+type refusal struct {
+	status  int
+	message string
+}
+
+func (r refusal) Error() string { return r.message }
+
+// refusalFor turns any error into an answer. What is not known to last can be repeated.
+func refusalFor(err error) refusal {
+	if known, is := errors.AsType[refusal](err); is {
+		return known
+	}
+	return refusal{http.StatusServiceUnavailable, "the proxy cannot check the request, and nothing was changed: " + err.Error() + "; repeat it, or " + skip}
+}
+
+// refusedKey returns the server's own answer if it has refused the caller's key, and otherwise the error as it is. Each first
+// question of a check needs no more rights than the request itself.
+func refusedKey(err error) error {
+	if answer, is := errors.AsType[*clusterapi.Error](err); is && clusterapi.RefusesKey(answer.Status) {
+		return refusal{answer.Status, answer.Message}
+	}
+	return err
+}
+
+func (r refusal) write(w http.ResponseWriter, to *http.Request) {
+	if isGRPC(to) {
+		w.Header().Set("Content-Type", grpcType)
+		w.Header().Set("Grpc-Status", grpcCodes[r.status])
+		w.Header().Set("Grpc-Message", url.PathEscape(r.message))
+		return
+	}
+	// Strings always encode.
+	body, _ := json.Marshal(map[string]any{"status": map[string]string{"error": r.message}, "time": 0})
+	// nginx reads no body of the answer to an auth_request, and its headers must fit into 4 KiB.
+	if to.Method == http.MethodGet && len(body) < 3000 {
+		w.Header().Set("X-Refusal", string(body))
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(r.status)
+	_, _ = w.Write(body) // the caller may have gone
+}

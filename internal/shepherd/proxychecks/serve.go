@@ -1,0 +1,143 @@
+// Package proxychecks runs beside the proxy's nginx, and looks at the cluster before the few requests that Qdrant would answer
+// with success and wrong data: a change that cancels an optimization, a snapshot that lacks shards, and a snapshot that is
+// recovered over points. It has no API key, and asks the servers with the credentials of the caller.
+package proxychecks
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"time"
+)
+
+// Anybody who reaches the proxy can send these requests, and the pod is not ready without this process. So together they must
+// fit into its memory.
+const (
+	maxRequests = 128
+	maxBody     = 256 << 10
+	bodyTimeout = 10 * time.Second
+)
+
+// Addresses are those of a server or a Service, as host:port.
+type Addresses struct{ REST, GRPC string }
+
+// Options say how to reach the servers.
+type Options struct {
+	// Servers lead to any ready server, and Snapshots to the one that nginx asks for snapshots. The first of a list that accepts
+	// a connection gets the request.
+	Servers, Snapshots []Addresses
+	// Peers returns the REST address of each pod, ready or not.
+	Peers func(context.Context) ([]string, error)
+	// CAFile verifies the servers, whose certificate must have ServerName. Without it, connections are not encrypted.
+	CAFile, ServerName string
+	Log                *slog.Logger
+}
+
+// Serve answers the requests of nginx, in HTTP/1.1 and gRPC, until the context ends.
+func Serve(ctx context.Context, listener net.Listener, options Options) error {
+	server := &http.Server{
+		Handler:           &handler{Options: options, running: make(chan struct{}, maxRequests)},
+		ReadHeaderTimeout: bodyTimeout,
+		Protocols:         &http.Protocols{},
+	}
+	server.Protocols.SetHTTP1(true)
+	server.Protocols.SetUnencryptedHTTP2(true)
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return fmt.Errorf("serving the checks of the proxy: %w", err)
+	}
+	return nil
+}
+
+type handler struct {
+	Options
+	running chan struct{}
+}
+
+// ServeHTTP passes a request on after its check, or refuses it.
+func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var err error
+	select {
+	case h.running <- struct{}{}:
+		defer func() { <-h.running }()
+		err = h.serve(w, r)
+	default:
+		err = fmt.Errorf("%d other requests are being checked", maxRequests)
+	}
+	if err == nil || r.Context().Err() != nil {
+		return
+	}
+	answer := refusalFor(err)
+	h.Log.Info("refused a request", "request", r.Header.Get("X-Request-Id"), "path", r.URL.Path, "status", answer.status, "error", err)
+	answer.write(w, r)
+}
+
+func (h *handler) serve(w http.ResponseWriter, r *http.Request) error {
+	body, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
+	asked, err := parse(r, body)
+	if err != nil {
+		return refusal{http.StatusBadRequest, "the proxy cannot read the request: " + err.Error()}
+	}
+	ctx, c := r.Context(), caller{h.Options, credentials(r.Header)}
+	if asked.kind == recovery {
+		// nginx only asks, and sends the snapshot itself.
+		return c.requireNoPoints(ctx, asked.collection)
+	}
+	var to *connection
+	if asked.kind == snapshot {
+		to, err = c.connectToAllShards(ctx, asked.collection, isGRPC(r))
+	} else {
+		to, err = c.connectWhenIdle(ctx, asked, isGRPC(r))
+	}
+	if err != nil {
+		return err
+	}
+	defer to.close()
+	return forward(w, r, body, to)
+}
+
+func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	control := http.NewResponseController(w)
+	if err := control.SetReadDeadline(time.Now().Add(bodyTimeout)); err != nil {
+		return nil, err
+	}
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
+	if err != nil {
+		return nil, fmt.Errorf("reading the request: %w", err)
+	}
+	if len(body) > maxBody {
+		return nil, refusal{http.StatusRequestEntityTooLarge, fmt.Sprintf("the proxy checks requests of up to %d KiB: make it smaller, or %s", maxBody>>10, skip)}
+	}
+	// The deadline would also end the read by which net/http notices that the caller has gone.
+	return body, control.SetReadDeadline(time.Time{})
+}
+
+// forward sends a request as nginx would have, unless its caller has gone.
+func forward(w http.ResponseWriter, r *http.Request, body []byte, to *connection) (failure error) {
+	r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
+	proxy := httputil.ReverseProxy{
+		Transport: to,
+		Rewrite: func(p *httputil.ProxyRequest) {
+			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.URL.RawQuery = to.scheme, to.address, r.URL.RawQuery
+			p.Out.Header["X-Forwarded-For"] = r.Header["X-Forwarded-For"]
+			p.Out.Header["X-Forwarded-Proto"] = r.Header["X-Forwarded-Proto"]
+		},
+		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
+			failure = refusal{http.StatusBadGateway, "the server has not answered, and may have applied the request: " + err.Error()}
+		},
+	}
+	if err := r.Context().Err(); err != nil {
+		return err
+	}
+	proxy.ServeHTTP(w, r)
+	return failure
+}

@@ -1,0 +1,96 @@
+package proxychecks
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// requireNoPoints refuses the recovery of a snapshot over points. Qdrant restores it on the receiving server, and can then
+// take the other replicas for up to date.
+func (c caller) requireNoPoints(ctx context.Context, collection string) error {
+	to, err := c.connect(ctx, c.Snapshots, false, snapshotConnectTimeout)
+	if err != nil {
+		return err
+	}
+	defer to.close()
+	page, err := to.rest().Scroll(ctx, collection, clusterapi.ScrollRequest{Limit: 1})
+	if err != nil && !isMissing(err) {
+		return refusedKey(err)
+	}
+	if len(page.Points) > 0 {
+		return refusal{http.StatusConflict, fmt.Sprintf("collection %s has points, and nothing was changed, because a snapshot over them can reach only "+
+			"one replica: recover it under another name, or stop the writers and delete the collection first", collection)}
+	}
+	return nil
+}
+
+// shards counts those of a collection, and those of which a server has an Active replica.
+type shards struct{ all, active int }
+
+// connectToAllShards returns a connection to the server for snapshots, unless its snapshot would lack shards. A snapshot has only
+// the replicas of that server, and a recovery skips what is missing. The request must use the connection of the check, because
+// the next one may lead to another server.
+func (c caller) connectToAllShards(ctx context.Context, collection string, grpc bool) (*connection, error) {
+	to, err := c.connect(ctx, c.Snapshots, grpc, snapshotConnectTimeout)
+	if err != nil {
+		return nil, err
+	}
+	count := shardsOverREST
+	if grpc {
+		count = shardsOverGRPC
+	}
+	bounded, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	has, err := count(bounded, to, collection)
+	if err == nil && has.active < has.all {
+		err = refusal{http.StatusConflict, fmt.Sprintf("a snapshot of collection %s would be incomplete, because the server that takes it has Active replicas "+
+			"of only %d of its %d shards: take a backup with `kubectl shepherd backup`, or repeat it if that server is recovering", collection, has.active, has.all)}
+	}
+	if err != nil && !isMissing(err) {
+		to.close()
+		return nil, refusedKey(err)
+	}
+	return to, nil
+}
+
+func shardsOverREST(ctx context.Context, to *connection, collection string) (shards, error) {
+	view, err := to.rest().CollectionCluster(ctx, collection)
+	has := shards{all: view.ShardCount}
+	for _, replica := range view.Replicas {
+		if replica.Local && replica.State == clusterapi.Active {
+			has.active++
+		}
+	}
+	return has, err
+}
+
+func shardsOverGRPC(ctx context.Context, to *connection, collection string) (has shards, err error) {
+	// CollectionClusterInfoResponse and LocalShardInfo in collections.proto. Active is the state 0.
+	const shardCountField, localShardsField, stateField protowire.Number = 2, 3, 3
+	view, err := to.call(ctx, "/qdrant.Collections/CollectionClusterInfo", collection)
+	if err != nil {
+		return shards{}, err
+	}
+	for _, f := range view {
+		if f.number == shardCountField {
+			has.all = int(f.integer) //nolint:gosec // the ids of shards have 32 bits
+		}
+		if f.number != localShardsField {
+			continue
+		}
+		replica, err := decode(f.bytes)
+		if err != nil {
+			return shards{}, err
+		}
+		if !slices.ContainsFunc(replica, func(f field) bool { return f.number == stateField && f.integer != 0 }) {
+			has.active++
+		}
+	}
+	return has, nil
+}

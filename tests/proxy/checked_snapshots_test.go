@@ -1,0 +1,139 @@
+package proxy
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
+)
+
+// download creates a snapshot, and returns its name and its bytes.
+func (i installation) download(t *testing.T, collection string) (name, snapshot string) {
+	t.Helper()
+	var created struct{ Result struct{ Name string } }
+	require.NoError(t, json.Unmarshal([]byte(i.must(t, "POST", "/collections/"+collection+"/snapshots", "")), &created))
+	return created.Result.Name, i.must(t, "GET", "/collections/"+collection+"/snapshots/"+created.Result.Name, "")
+}
+
+// asForm returns the body of an upload, and its Content-Type.
+func asForm(t *testing.T, snapshot string) (body, contentType string) {
+	t.Helper()
+	var all bytes.Buffer
+	form := multipart.NewWriter(&all)
+	file, err := form.CreateFormFile("snapshot", "x.snapshot")
+	require.NoError(t, err)
+	_, err = file.Write([]byte(snapshot))
+	require.NoError(t, err)
+	require.NoError(t, form.Close())
+	return all.String(), form.FormDataContentType()
+}
+
+// requirePointsOnEachReplica waits until the collection of one shard has healed.
+func (i installation) requirePointsOnEachReplica(t *testing.T, collection string, points int) {
+	t.Helper()
+	for _, server := range i.cluster.Servers {
+		peer := i.peer(t, server)
+		patiently.EventuallyTrue(t, fmt.Sprintf("%d Active points on %s", points, server.Name), func() bool {
+			view, err := peer.CollectionCluster(t.Context(), collection)
+			count, countErr := peer.CountReplica(t.Context(), collection, 0, true)
+			healed := err == nil && view.ActiveReplicas()[0] == len(i.cluster.Servers)
+			return healed && countErr == nil && count == int64(points)
+		})
+	}
+}
+
+// TestASnapshotOverPointsIsRefused: Given a collection that was deleted by mistake, created again and written to; When its snapshot is
+// recovered; Then that is refused, and the two remedies of the message give every replica all points.
+func TestASnapshotOverPointsIsRefused(t *testing.T) {
+	slowtest.Skip(t)
+	i := installPeers(t, 3, "wal: {capacityMb: 1}")
+	const settings = `{"vectors": {"size": 64, "distance": "Dot"}, "shard_number": 1}`
+	i.must(t, "PUT", "/collections/docs?timeout=60", settings)
+	i.fill(t, "docs", 0, 1000)
+	name, snapshot := i.download(t, "docs")
+	form, contentType := asForm(t, snapshot)
+	upload := func(collection string, header ...string) (int, string) {
+		answer := i.send(t, "POST", "/collections/"+collection+"/snapshots/upload?wait=true", form, append(header, "Content-Type", contentType)...)
+		requireHeaders(t, answer, headers)
+		return answer.StatusCode, answer.Text
+	}
+	i.must(t, "DELETE", "/collections/docs", "")
+	i.must(t, "PUT", "/collections/docs?timeout=60", settings)
+	i.fill(t, "docs", 5000, 5015)
+
+	code, text := upload("docs")
+	assert.Equal(t, http.StatusConflict, code)
+	assert.Regexp(t, `^\{"status":\{"error":"collection docs has points, .*under another name.*"\},"time":0\}$`, text)
+	location := fmt.Sprintf(`{"location": "file://%s/snapshots/docs/%s"}`, i.cluster.Servers[0].Directory, name)
+	assert.Equal(t, http.StatusConflict, i.send(t, "PUT", "/collections/docs/snapshots/recover", location).StatusCode)
+	code, text = upload("docs", "Api-Key", "wrong")
+	assert.Equal(t, http.StatusUnauthorized, code, text)
+	i.requirePointsOnEachReplica(t, "docs", 15)
+
+	code, text = upload("again")
+	require.Equal(t, http.StatusOK, code, text)
+	i.requirePointsOnEachReplica(t, "again", 1000)
+	i.must(t, "DELETE", "/collections/docs", "")
+	i.must(t, "PUT", "/collections/docs?timeout=60", settings)
+	i.must(t, "PUT", "/collections/docs/snapshots/recover", location)
+	i.requirePointsOnEachReplica(t, "docs", 1000)
+
+	code, text = upload("again", "X-Skip-Checks", "true")
+	assert.Equal(t, http.StatusOK, code, text)
+}
+
+// TestAnIncompleteSnapshotIsRefused: Given three shards with two replicas, so that each server lacks one; When a client asks for a
+// snapshot; Then none is written, unless it skips the check. With three replicas it gets one.
+func TestAnIncompleteSnapshotIsRefused(t *testing.T) {
+	slowtest.Skip(t)
+	i := installPeers(t, 3, "wal: {capacityMb: 1}")
+	db := i.grpcClient(t)
+	i.must(t, "PUT", "/collections/spread?timeout=60", `{"replication_factor": 2, "write_consistency_factor": 1}`)
+	i.must(t, "PUT", "/collections/whole?timeout=60", `{}`)
+	const incomplete = "has Active replicas of only 2 of its 3 shards: take a backup"
+
+	answer := i.send(t, "POST", "/collections/spread/snapshots?wait=false", "")
+	assert.Equal(t, http.StatusConflict, answer.StatusCode)
+	assert.Contains(t, answer.Text, incomplete)
+	_, err := db.CreateSnapshot(t.Context(), "spread")
+	assert.Equal(t, codes.FailedPrecondition, status.Code(err))
+	assert.ErrorContains(t, err, incomplete)
+	written, err := db.ListSnapshots(t.Context(), "spread")
+	require.NoError(t, err)
+	assert.Empty(t, written)
+
+	_, err = db.CreateSnapshot(metadata.AppendToOutgoingContext(t.Context(), "x-skip-checks", "true"), "spread")
+	assert.NoError(t, err)
+	created, err := db.CreateSnapshot(t.Context(), "whole")
+	require.NoError(t, err)
+	i.must(t, "DELETE", "/collections/whole/snapshots/"+created.GetName(), "")
+	i.download(t, "whole")
+	_, err = db.CreateSnapshot(t.Context(), "none")
+	assert.Equal(t, codes.NotFound, status.Code(err), "%v", err)
+	assert.Equal(t, http.StatusNotFound, i.send(t, "POST", "/collections/none/snapshots", "").StatusCode)
+}
+
+// TestARequestThatCannotBeCheckedCanBeRepeated: without a server, each checked request fails with a status that clients retry.
+func TestARequestThatCannotBeCheckedCanBeRepeated(t *testing.T) {
+	t.Parallel()
+	i := install(t, "")
+	db := i.grpcClient(t)
+	i.cluster.Servers[0].Kill()
+	for path, method := range map[string]string{"": "PATCH", "/snapshots": "POST", "/snapshots/upload": "POST", "/snapshots/recover": "PUT"} {
+		answer := i.send(t, method, "/collections/c"+path, `{"params": {}}`)
+		assert.Equal(t, http.StatusServiceUnavailable, answer.StatusCode, path)
+		assert.Contains(t, answer.Text, "nothing was changed: no server answers", path)
+	}
+	_, err := db.CreateSnapshot(t.Context(), "c")
+	assert.Equal(t, codes.Unavailable, status.Code(err), "%v", err)
+}
