@@ -10,6 +10,14 @@ services:
       default:
         aliases: [qdrant-upstream] # the name in nginx.conf
 
+  # The proxy's REST port is published as the server's is, or other sites could call the server through the proxy.
+  nginx:
+    environment:
+      NGINX_HTTP: upstream proxy { zone proxy 256k; server proxy:6333 resolve max_fails=0; keepalive 32; }
+      NGINX_SERVER: listen 8333; set $$target $$qdrant; if ($$server_port = 8333) { set $$target http://proxy; }
+    ports:
+      - "127.0.0.1:${QDRANT_PROXY_HTTP_PORT:-8333}:8333"
+
   proxy:
     image: docker.io/nginx/nginx-unprivileged:1.30.8
     entrypoint: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
@@ -19,8 +27,9 @@ services:
         condition: service_healthy
         # The proxy looks the address up only when it starts.
         restart: true
+      nginx:
+        condition: service_started
     ports:
-      - "127.0.0.1:${QDRANT_PROXY_HTTP_PORT:-8333}:6333"
       - "127.0.0.1:${QDRANT_PROXY_GRPC_PORT:-8334}:6334"
     volumes:
       # z lets containers read the files on hosts with SELinux. Others ignore it.

@@ -16,3 +16,12 @@ services:
     healthcheck:
       # The image has no TLS client. The port opens when all collections are loaded.
       test: [CMD, bash, -c, "exec 3<>/dev/tcp/127.0.0.1/6333"]
+
+  nginx:
+    environment:
+      # nginx serves the server's certificate. It does not verify the server, whose name that certificate need not have.
+      NGINX_LISTEN: >-
+        listen 6333 ssl; set $$qdrant https://qdrant;
+        ssl_certificate /qdrant/tls/tls.crt; ssl_certificate_key /qdrant/tls/tls.key;
+    volumes:
+      - ${QDRANT_TLS_DIRECTORY:-./tls}:/qdrant/tls:ro,z

@@ -40,7 +40,7 @@ services:
       - QDRANT__SERVICE__API_KEY=${QDRANT_API_KEY-not set}
       - QDRANT__SERVICE__ALT_API_KEY=${QDRANT_ALT_API_KEY:-}
       - QDRANT__SERVICE__READ_ONLY_API_KEY=${QDRANT_READ_ONLY_API_KEY:-}
-      # With CORS, any web page in your browser could read and delete the collections of a server without a key.
+      # CORS lets every web page in your browser call the server, so nginx admits those calls only if it has a key.
       - QDRANT__SERVICE__ENABLE_CORS=${QDRANT_CORS:-false}
 
       # Defaults of new collections. Qdrant stores them with a collection when it is created, so a change here does not
@@ -64,7 +64,7 @@ services:
       # Qdrant creates this file after startup. The default location is on the root file system, which is read-only.
       - QDRANT_INIT_FILE_PATH=/tmp/.qdrant-initialized
     ports:
-      - "127.0.0.1:${QDRANT_HTTP_PORT:-6333}:6333"
+      # nginx publishes the REST port.
       - "127.0.0.1:${QDRANT_GRPC_PORT:-6334}:6334"
     volumes:
       - storage:/qdrant/storage
@@ -103,6 +103,153 @@ services:
       options:
         max-size: 10m
         max-file: "3"
+
+  # Any page in your browser can send a form to this machine, or point a name of its own at it, and Qdrant checks for
+  # neither. Unless the server has a key, nginx refuses these requests. It passes all others on, without a limit.
+  # Its configuration is here and in no mounted file, which a remote engine or a strict umask would hide from it.
+  nginx:
+    image: docker.io/nginx/nginx-unprivileged:1.30.8
+    # Docker and Podman have their name servers at different addresses, and nginx does not read resolv.conf.
+    entrypoint:
+      - sh
+      - -fec
+      - |
+        while read -r word resolver _; do [ "$$word" != nameserver ] || break; done </etc/resolv.conf
+        case $$resolver in *:*) resolver="[$$resolver]" ;; esac
+        printf '%s\n' "$$NGINX_CONF" >/tmp/nginx.conf
+        printf '%s\n' "resolver $$resolver valid=1s ipv6=off;" "$$NGINX_HTTP" >/tmp/http.conf
+        printf '%s\n' "$$NGINX_LISTEN" "$$NGINX_SERVER" >/tmp/server.conf
+        IFS=', '
+        for name in $$QDRANT_ALLOWED_HOSTS; do
+          case $$name in *[!A-Za-z0-9._-]*)
+            echo "QDRANT_ALLOWED_HOSTS: $$name is no host name; write it without a scheme, a port or a wildcard" >&2
+            exit 1 ;;
+          esac
+          printf '~*^\\Q%s\\E$$ 1;\n' "$$name"
+        done >/tmp/hosts.conf
+        exec nginx -e stderr -c /tmp/nginx.conf
+    environment:
+      QDRANT_ALLOWED_HOSTS: ${QDRANT_ALLOWED_HOSTS:-}
+      # compose.tls.yaml replaces the first of these, and compose.proxy.yaml the other two.
+      NGINX_LISTEN: listen 6333; set $$qdrant http://qdrant;
+      NGINX_HTTP: ""
+      NGINX_SERVER: set $$target $$qdrant;
+      NGINX_CONF: |
+        daemon off;
+        pid /tmp/nginx.pid;
+        error_log stderr crit; # lines below this level have whole requests, and Qdrant logs each anyway
+        worker_rlimit_nofile 16384; # the soft limit is often 1024, and each request takes two connections
+        events { worker_connections 8192; }
+        http {
+          include /tmp/http.conf;
+          access_log off;
+          server_tokens off;
+          default_type application/json;
+          client_body_temp_path /tmp/client;
+          proxy_temp_path /tmp/proxy;
+          fastcgi_temp_path /tmp/fastcgi;
+          uwsgi_temp_path /tmp/uwsgi;
+          scgi_temp_path /tmp/scgi;
+
+          # Names that no other site can own, and the listed ones.
+          map $$host $$own_host {
+            "" 1;
+            localhost 1;
+            host.docker.internal 1;
+            ~^\d+\.\d+\.\d+\.\d+$$ 1;
+            ~^\[[0-9a-f:.]+\]$$ 1;
+            include /tmp/hosts.conf;
+            default 0;
+          }
+          # Programs send no Origin, and the dashboard sends its own. A front end whose development server forwards its
+          # requests has another, but the browser then says same-origin, which no page can forge.
+          map "$$http_sec_fetch_site|$$http_origin|$$http_host" $$own_origin {
+            ~^[^|]*\|\| 1;
+            ~*^[^|]*\|https?://([^|]+)\|\1$$ 1;
+            ~^same-origin\| 1;
+            default 0;
+          }
+          map $$own_host$$own_origin $$refusal {
+            11 "";
+            10 "requests from another origin need a server with a key; set QDRANT_API_KEY and QDRANT_CORS";
+            default "this host name is unknown; add it to QDRANT_ALLOWED_HOSTS, or set QDRANT_API_KEY";
+          }
+
+          upstream qdrant {
+            zone qdrant 256k;
+            server qdrant:6333 resolve max_fails=0; # a recreated container may have a new address
+            keepalive 32;
+            keepalive_timeout 4s; # the server closes idle connections after 5 seconds
+          }
+
+          server {
+            include /tmp/server.conf;
+
+            # Snapshots have any size and take any time, so nothing is stored here, and nginx waits for a week.
+            client_max_body_size 0;
+            proxy_request_buffering off;
+            proxy_buffering off;
+            client_body_buffer_size 128k;
+            proxy_buffer_size 128k;
+            proxy_buffers 4 128k;
+            large_client_header_buffers 4 128k;
+            client_body_timeout 7d;
+            send_timeout 7d;
+            proxy_send_timeout 7d;
+            proxy_read_timeout 7d;
+            proxy_connect_timeout 5s;
+            proxy_http_version 1.1;
+            proxy_set_header Connection "";
+            proxy_set_header Host $$http_host;
+
+            auth_request /.admit;
+            location / { proxy_pass $$target; }
+            location = /health { proxy_pass $$target/healthz; }
+            location = /readiness { proxy_pass $$target/readyz; }
+
+            # The server itself says whether it has a key, because it can be recreated without nginx. Asked for a path
+            # that does not exist, it answers 401 if it has one, and otherwise 404.
+            location = /.admit {
+              internal;
+              if ($$refusal = "") { return 204; }
+              proxy_method GET;
+              proxy_pass_request_headers off;
+              proxy_pass_request_body off;
+              proxy_set_header Content-Length "";
+              proxy_intercept_errors on;
+              error_page 401 = @admitted;
+              error_page 404 = @refused;
+              proxy_pass $$qdrant/is-a-key-required;
+            }
+            location @admitted { return 204; }
+            location @refused { return 403; }
+
+            error_page 403 @403;
+            location @403 { return 403 '{"status":{"error":"$$refusal"},"time":0}'; }
+            error_page 500 502 504 =502 @502;
+            location @502 { return 502 '{"status":{"error":"the server does not answer"},"time":0}'; }
+          }
+        }
+    restart: unless-stopped
+    # It starts second, because the server of an earlier version of this file holds the port until it is recreated.
+    depends_on: [qdrant]
+    # It stops first, so it lets running requests end, as Qdrant would.
+    stop_signal: SIGQUIT
+    stop_grace_period: 30s
+    ports:
+      - "127.0.0.1:${QDRANT_HTTP_PORT:-6333}:6333"
+    healthcheck:
+      # nginx writes this file once it listens.
+      test: [CMD, sh, -c, "[ -s /tmp/nginx.pid ]"]
+      interval: 10s
+      timeout: 5s
+      retries: 3
+    read_only: true
+    tmpfs:
+      - /tmp:size=16m,mode=1777
+    cap_drop: [ALL]
+    security_opt:
+      - no-new-privileges:true
 
 volumes:
   storage:

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
 
@@ -50,33 +49,26 @@ func TestDefaults(t *testing.T) {
 		assert.Equal(t, []string{most, most}, stack.openFiles(t))
 	})
 	t.Run("confined", func(t *testing.T) {
-		host := container.HostConfig
-		assert.True(t, host.ReadonlyRootfs)
-		assert.Equal(t, []string{"ALL"}, host.CapDrop)
-		assert.Contains(t, host.SecurityOpt, "no-new-privileges:true")
-		user, err := stack.exec(t.Context(), "qdrant", "id", "-u")
-		require.NoError(t, err)
-		assert.Equal(t, "1000", user)
+		for service, want := range map[string]string{"qdrant": "1000", "nginx": "101"} {
+			host := stack.inspect(t, service).HostConfig
+			assert.True(t, host.ReadonlyRootfs, service)
+			assert.Equal(t, []string{"ALL"}, host.CapDrop, service)
+			assert.Contains(t, host.SecurityOpt, "no-new-privileges:true", service)
+			user, err := stack.exec(t.Context(), service, "id", "-u")
+			require.NoError(t, err)
+			assert.Equal(t, want, user)
+		}
 	})
 	t.Run("ports on 127.0.0.1 only", func(t *testing.T) {
-		published := map[string]bool{}
-		for port, bindings := range container.NetworkSettings.Ports {
-			for _, binding := range bindings {
-				published[port] = true
-				assert.Equal(t, "127.0.0.1", binding.HostIP, port)
-			}
-		}
-		assert.Equal(t, map[string]bool{"6333/tcp": true, "6334/tcp": true}, published)
+		assert.Equal(t, []string{"6334/tcp"}, stack.published(t, "qdrant"))
+		assert.Equal(t, []string{"6333/tcp"}, stack.published(t, "nginx"))
 	})
+	t.Run("health and readiness", func(t *testing.T) { answersHealth(t, server) })
 	t.Run("no key", func(t *testing.T) {
 		assert.Empty(t, keysIn(t, stack))
 		assert.Equal(t, http.StatusOK, server.status(t, http.MethodGet, "/collections", nil))
 		_, err := stack.grpc(t, "").ListCollections(t.Context())
 		require.NoError(t, err)
-	})
-	t.Run("no other site may call it", func(t *testing.T) {
-		answer := resttest.Call(t, http.DefaultClient, "", http.MethodGet, server.url+"/collections", nil, "Origin", "https://example.org")
-		assert.Empty(t, answer.Header.Get("Access-Control-Allow-Origin"))
 	})
 	t.Run("tuned", func(t *testing.T) {
 		server.create(t, "tuned")
@@ -101,7 +93,7 @@ func TestDefaults(t *testing.T) {
 	})
 	t.Run("dashboard", func(t *testing.T) {
 		if _, err := stack.exec(t.Context(), "qdrant", "test", "-d", "/qdrant/static"); err != nil {
-			t.Skip("SKIP: this image was built without the web UI (/qdrant/static), so /dashboard was not asked for; the official one has it: docker pull " + images.QdrantDefault)
+			t.Skip("SKIP: this image was built without the web UI (/qdrant/static), so /dashboard was not asked for; the official one has it: docker pull " + images.Qdrant())
 		}
 		status, body, err := server.get(t.Context(), "/dashboard")
 		require.NoError(t, err)
@@ -109,6 +101,16 @@ func TestDefaults(t *testing.T) {
 		assert.Contains(t, string(body), "<html")
 	})
 	t.Run("stops in peace and keeps its data", func(t *testing.T) { keepsData(t, stack, server) })
+}
+
+func answersHealth(t *testing.T, server server) {
+	t.Helper()
+	for path, want := range map[string]string{"/health": "healthz check passed", "/readiness": "all shards are ready"} {
+		status, body, err := server.get(t.Context(), path)
+		require.NoError(t, err)
+		assert.Equal(t, http.StatusOK, status, path)
+		assert.Equal(t, want, string(body))
+	}
 }
 
 // healthCheckTellsHanging runs the container's own health check, then again while Qdrant is frozen.
@@ -141,6 +143,7 @@ func keepsData(t *testing.T, stack *stack, before server) {
 	stack.must(t, "stop")
 	t.Logf("stopped after %s", time.Since(start).Round(10*time.Millisecond))
 	assert.Zero(t, stack.inspect(t, "qdrant").State.ExitCode)
+	assert.Zero(t, stack.inspect(t, "nginx").State.ExitCode)
 	assert.Contains(t, stack.must(t, "logs", "--no-log-prefix", "qdrant"), "SIGTERM received; starting graceful shutdown")
 
 	stack.must(t, "down")
@@ -216,6 +219,8 @@ func TestVariables(t *testing.T) {
 		test := stack.inspect(t, "qdrant").Config.Healthcheck.Test
 		_, err := stack.exec(t.Context(), "qdrant", test[1:]...)
 		require.NoError(t, err)
+
+		answersHealth(t, nobody)
 
 		assert.Equal(t, http.StatusUnauthorized, nobody.status(t, http.MethodGet, "/metrics", nil), "on the published port")
 		metrics, err := stack.exec(t.Context(), "qdrant", "bash", "-c",

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
 
 const root = "../.."
@@ -91,6 +93,8 @@ func TestKeysThatTheServerGets(t *testing.T) {
 func TestImagesFollowTheProject(t *testing.T) {
 	appVersion := find(t, `(?m)^appVersion: "?v?([\d.]+)"?`, read(t, "charts", "qdrant", "Chart.yaml"))
 	assert.Contains(t, read(t, "compose", "compose.yaml"), fmt.Sprintf("docker.io/qdrant/qdrant:v%s-unprivileged", appVersion))
+
+	assert.Contains(t, read(t, "compose", "compose.yaml"), "image: "+images.Nginx+"\n")
 
 	// As a module, Prometheus 3.15.0 is v0.315.0.
 	minor := find(t, `github.com/prometheus/prometheus v0\.3(\d+\.\d+)`, read(t, "go.mod"))

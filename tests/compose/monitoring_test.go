@@ -35,7 +35,7 @@ func TestMonitoring(t *testing.T) {
 	t.Parallel()
 	stack := newStack(t, []string{"qdrant", "prometheus"}, nil, stackFile, monitoringFile)
 	stack.fitPrometheus(t)
-	stack.must(t, "up", "--detach", "qdrant", "prometheus")
+	stack.must(t, "up", "--detach", "qdrant", "nginx", "prometheus")
 	server := stack.ready(t)
 	prometheus := stack.prometheus(t)
 
@@ -79,7 +79,7 @@ func TestMonitoring(t *testing.T) {
 	t.Run("the first screen", prometheus.showsAHealthyServer)
 	t.Run("queries name what a cluster exports", func(t *testing.T) {
 		stack.files = append(stack.files, "testdata/cluster.yaml")
-		stack.must(t, "up", "--detach", "qdrant", "prometheus")
+		stack.must(t, "up", "--detach", "qdrant", "nginx", "prometheus")
 		stack.ready(t)
 		prometheus.exports(t, func(selector promcheck.Selector) bool { return ofClusters(selector.Metric) })
 		prometheus.silent(t)

@@ -45,19 +45,29 @@ func TestPodmanComposeReadsTheSameEnvironment(t *testing.T) {
 			for name, given := range map[string][]string{
 				"no key":       nil,
 				"an empty key": {"QDRANT_API_KEY="},
-				"all keys":     {"QDRANT_API_KEY=a", "QDRANT_ALT_API_KEY=b", "QDRANT_READ_ONLY_API_KEY=c", "QDRANT_HNSW_M=7"},
+				"all keys":     {"QDRANT_API_KEY=a", "QDRANT_ALT_API_KEY=b", "QDRANT_READ_ONLY_API_KEY=c", "QDRANT_HNSW_M=7", "QDRANT_ALLOWED_HOSTS=a,b"},
 			} {
 				environ := append((&stack{}).environ(), given...)
 				want := environmentOf(t, environ, append(slices.Clone(docker), "--env-file", os.DevNull, "--file", file, "config")...)
 				got := environmentOf(t, append(environ, "PYTHONPATH="+packages, "PATH="+bin+":"+os.Getenv("PATH")), python, "-m", "podman_compose", "--file", file, "config")
-				assert.Equal(t, want, got, name)
+				assert.Equal(t, unescaped(want), got, name)
 				assert.Contains(t, got, "QDRANT__SERVICE__API_KEY", name)
+				assert.Contains(t, got["NGINX_CONF"], "map $host ", name)
 			}
 		})
 	}
 }
 
-// environmentOf returns the variables of the server in what a `config` command prints: a map, or a list of NAME=VALUE.
+// unescaped undoes that Docker Compose prints each $ as $$, so that its output is a compose file again.
+func unescaped(printed map[string]string) map[string]string {
+	variables := map[string]string{}
+	for name, value := range printed {
+		variables[name] = strings.ReplaceAll(value, "$$", "$")
+	}
+	return variables
+}
+
+// environmentOf returns the variables of the server and of nginx in what a `config` command prints: a map, or a list of NAME=VALUE.
 func environmentOf(t *testing.T, environ []string, command ...string) map[string]string {
 	t.Helper()
 	out, err := run(t.Context(), environ, command...)
@@ -67,15 +77,17 @@ func environmentOf(t *testing.T, environ []string, command ...string) map[string
 	}
 	require.NoError(t, yaml.Unmarshal([]byte(out), &config), out)
 	found := map[string]string{}
-	switch variables := config.Services["qdrant"].Environment.(type) {
-	case map[string]any:
-		for name, value := range variables {
-			found[name], _ = value.(string)
-		}
-	case []any:
-		for _, variable := range variables {
-			name, value, _ := strings.Cut(variable.(string), "=")
-			found[name] = value
+	for _, service := range config.Services {
+		switch variables := service.Environment.(type) {
+		case map[string]any:
+			for name, value := range variables {
+				found[name], _ = value.(string)
+			}
+		case []any:
+			for _, variable := range variables {
+				name, value, _ := strings.Cut(variable.(string), "=")
+				found[name] = value
+			}
 		}
 	}
 	require.NotEmpty(t, found, out)

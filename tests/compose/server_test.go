@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strconv"
@@ -27,7 +28,13 @@ type server struct {
 // ready waits until the stack's server answers as ready, which is sooner than Docker's own health check finds out.
 func (s *stack) ready(t *testing.T) server {
 	t.Helper()
-	found := server{url: "http://" + s.address(t, "qdrant", "6333")}
+	return answering(t, "http://"+s.address(t, "nginx", "6333"))
+}
+
+// answering waits until the server at a URL is ready.
+func answering(t *testing.T, url string) server {
+	t.Helper()
+	found := server{url: url}
 	eventually(t, "Qdrant is ready", func(ctx context.Context) error {
 		status, body, err := found.get(ctx, "/readyz")
 		if err == nil && status != http.StatusOK {
@@ -50,6 +57,21 @@ func (s server) ask(ctx context.Context, method, path string, body any) (status 
 	defer cancel()
 	answer, err := resttest.SendJSON(ctx, s.key, method, s.url+path, string(sent))
 	return answer.StatusCode, []byte(answer.Text), err
+}
+
+// send is ask with a body as it is, and with pairs of names and values of headers, among which may be Host.
+func (s server) send(t *testing.T, method, path string, body io.Reader, header ...string) resttest.Answer {
+	t.Helper()
+	return resttest.Call(t, &http.Client{Transport: withHost{}}, s.key, method, s.url+path, body, header...)
+}
+
+// withHost sends the header Host, which Go's client otherwise takes from the URL.
+type withHost struct{}
+
+func (withHost) RoundTrip(request *http.Request) (*http.Response, error) {
+	request = request.Clone(request.Context())
+	request.Host = request.Header.Get("Host")
+	return http.DefaultTransport.RoundTrip(request)
 }
 
 func (s server) get(ctx context.Context, path string) (int, []byte, error) {

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
@@ -59,7 +60,7 @@ func newStack(t *testing.T, services []string, variables map[string]string, file
 	for name, value := range variables {
 		s.env[name] = value
 	}
-	var needed []string
+	needed := []string{images.Nginx} // every stack publishes its REST port with it
 	for _, service := range services {
 		needed = append(needed, s.config(t).Services[service].Image)
 	}
@@ -211,7 +212,8 @@ type inspection struct {
 		SecurityOpt    []string
 	}
 	NetworkSettings struct {
-		Ports map[string][]struct{ HostIP, HostPort string }
+		Ports    map[string][]struct{ HostIP, HostPort string }
+		Networks map[string]struct{ IPAddress string }
 	}
 }
 
@@ -223,6 +225,18 @@ func (s *stack) inspect(t *testing.T, service string) inspection {
 	require.NoError(t, json.Unmarshal([]byte(out), &found))
 	require.Len(t, found, 1)
 	return found[0]
+}
+
+// published returns the service's ports that this machine can reach, and no other one can.
+func (s *stack) published(t *testing.T, service string) (ports []string) {
+	t.Helper()
+	for port, bindings := range s.inspect(t, service).NetworkSettings.Ports {
+		for _, binding := range bindings {
+			ports = append(ports, port)
+			assert.Equal(t, "127.0.0.1", binding.HostIP, port)
+		}
+	}
+	return ports
 }
 
 // exec runs a command in the service's container.
