@@ -57,25 +57,26 @@ var lookalikes = map[string]lookalike{
 		},
 		objects: []string{stackPrometheus, `{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotClass, metadata: {name: ebs}, driver: ebs.csi.aws.com}`},
 		says:    []string{"release: stack", "className: ebs", "kubernetes.io/metadata.name: default"},
+		warns:   []string{"the autoscaler"},
 	},
 	"EKS_Auto_Mode": {
 		driver: "ebs.csi.eks.amazonaws.com", providerID: "aws:///", nodes: 3, kinds: []string{"NodePool.karpenter.sh/v1"},
 		says:  []string{"provisioner: ebs.csi.eks.amazonaws.com", `encrypted: "true"`, "class: eks.amazonaws.com/nlb"},
-		warns: []string{"volume snapshots", "alerts"},
+		warns: []string{"volume snapshots", "alerts", "the autoscaler"},
 	},
 	"GKE": {
 		driver: "pd.csi.storage.gke.io", providerID: "gce://", nodes: 3, kinds: []string{snapshotClasses, "AllowlistedWorkload.auto.gke.io/v1"},
-		says: []string{"type: pd-ssd", "iops: null", "terminationGracePeriodSeconds: 3600", "createClass: true"}, warns: []string{"alerts"},
+		says: []string{"type: pd-ssd", "iops: null", "terminationGracePeriodSeconds: 3600", "createClass: true"}, warns: []string{"alerts", "the autoscaler"},
 	},
 	"AKS": {
 		driver: "disk.csi.azure.com", providerID: "azure:///", nodes: 3, kinds: []string{snapshotClasses},
-		says: []string{"skuName: Premium_LRS", "type: null", "maxWait: 8m", "createClass: true"}, warns: []string{"alerts"},
+		says: []string{"skuName: Premium_LRS", "type: null", "maxWait: 8m", "createClass: true"}, warns: []string{"alerts", "the autoscaler"},
 	},
 	// Like k3s, the control plane has a default class whose provisioner is no CSI driver.
 	"k3s": {
 		providerID: "k3s://", nodes: 1,
 		says:  []string{"storageClass: standard", "podAntiAffinity: soft"},
-		warns: []string{"encrypted volumes", "a separate node", "volume snapshots", "alerts"},
+		warns: []string{"encrypted volumes", "a separate node", "volume snapshots", "alerts", "the autoscaler"},
 	},
 }
 

@@ -16,8 +16,10 @@ func TestValuesThatFitNeedConsent(t *testing.T) {
 	cluster := parse[preflight.Cluster](t, `
 version: v1.34.0
 nodes: {items: [{status: {allocatable: {cpu: 8, memory: 30Gi}}}]}
+services: {items: [{metadata: {name: kubernetes, namespace: default}, spec: {ipFamilies: [IPv6]}}]}
 classes: {items: [{metadata: {annotations: {storageclass.kubernetes.io/is-default-class: "true"}}, provisioner: local}]}`)
-	const harmless, unprotected, smaller = "loadBalancer: {enabled: true}", "podAntiAffinity: hard", "resources: {requests: {memory: 16Gi}}"
+	// The cluster's IP family is all that the harmless values lack.
+	const harmless, unprotected, smaller = "{}", "podAntiAffinity: hard", "resources: {requests: {memory: 16Gi}}"
 	for name, c := range map[string]struct {
 		values            string
 		plan              plan
@@ -28,6 +30,7 @@ classes: {items: [{metadata: {annotations: {storageclass.kubernetes.io/is-defaul
 		"YES=1 without a loss":       {values: harmless, yes: true, used: true},
 		"YES=1 and a protection":     {values: unprotected, yes: true, answer: true},
 		"YES=1 and less memory":      {values: smaller, yes: true, answer: true},
+		"YES=1 and no load balancer": {values: "loadBalancer: {enabled: true}", yes: true, answer: true},
 		"an existing release":        {values: harmless, answer: true, plan: plan{existing: &release{}}},
 		"the data of an earlier one": {values: smaller, answer: true, plan: plan{reusedClaims: 3}},
 	} {

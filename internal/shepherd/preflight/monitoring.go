@@ -22,7 +22,7 @@ func checkMetricsServer(s Settings, c Cluster) *Finding {
 		return finding(Warning, "it is installed, but does not answer: %v", c.MetricsErr).remedy("look at the log of metrics-server")
 	}
 	return finding(Warning, "it is not installed, so the autoscaler does nothing").remedy("install metrics-server").
-		set("autoscaling.enabled", false).set("replicas", s.Peers())
+		set("autoscaling.enabled", false).set("replicas", s.Peers()).turnsOff("the autoscaler, so the number of peers stays fixed")
 }
 
 // monitored is an object of the release that a Prometheus must select.

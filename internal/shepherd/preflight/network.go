@@ -66,7 +66,8 @@ func checkLoadBalancer(s Settings, c Cluster) *Finding {
 		return nil
 	}
 	missing := func(detail string) *Finding {
-		return finding(Unmet, "%s", detail).set("loadBalancer.enabled", false)
+		return finding(Unmet, "%s", detail).set("loadBalancer.enabled", false).
+			turnsOff("the load balancer, through which clients outside the cluster connect")
 	}
 	cloud := c.cloud()
 	awsController := c.serves("elbv2.k8s.aws")

@@ -46,8 +46,8 @@ func (f Finding) advice() []string {
 	return lines
 }
 
-// Warnings are what the reader of the values file must not miss: protections that it turns off, memory that it
-// lowers, and needs that no value meets.
+// Warnings are what the reader of the values file must not miss: protections and features that it turns off, memory
+// that it lowers, and needs that no value meets.
 func (r Report) Warnings() []string {
 	var warnings []string
 	for _, f := range r.Findings {

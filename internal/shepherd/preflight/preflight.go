@@ -34,7 +34,7 @@ type Finding struct {
 	Rights []Right `json:"rights,omitempty"`
 	// Values fit the release to the cluster as it is.
 	Values Values `json:"values,omitempty"`
-	// TurnsOff names the protection that Values give up.
+	// TurnsOff names the protection or the feature that Values give up.
 	TurnsOff string `json:"turnsOff,omitempty"`
 	// Lowers names the capacity that Values give up, and the risk of that.
 	Lowers string `json:"lowers,omitempty"`

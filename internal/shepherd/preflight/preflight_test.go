@@ -261,8 +261,8 @@ var findings = map[string]struct {
 		values:  "commonLabels: {sidecar.istio.io/inject: 'false'}", need: "service mesh", status: Met,
 	},
 	"a mesh that is missing":     {values: "mesh: {provider: istio}", need: "service mesh", status: Unmet},
-	"EKS without its controller": {cluster: "groups: []", need: "load balancer", status: Unmet, fitted: "loadBalancer: {enabled: false}"},
-	"no controller":              {cluster: noDriver, need: "load balancer", status: Unmet, fitted: "loadBalancer: {enabled: false}"},
+	"EKS without its controller": {cluster: "groups: []", need: "load balancer", status: Unmet, fitted: "loadBalancer: {enabled: false}", turnsOff: "the load balancer"},
+	"no controller":              {cluster: noDriver, need: "load balancer", status: Unmet, fitted: "loadBalancer: {enabled: false}", turnsOff: "the load balancer"},
 	"another cloud":              {cluster: noDriver + nodes(node("a", "providerID: 'other://1'")), need: "load balancer", status: Unknown},
 	"another controller": {
 		cluster: noDriver + "services: {items: [{status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}]}", need: "load balancer", status: Warning,
@@ -358,6 +358,9 @@ func TestTheValuesFileMeetsWhatItCanAndHidesNoProtection(t *testing.T) {
 		if c.turnsOff != "" {
 			assert.Regexp(t, "# WARNING: this file turns off .*"+c.turnsOff, file, name)
 		}
+		for _, f := range report.Findings {
+			assert.True(t, !disablesSomething(f.Values) || f.TurnsOff != "", "%s: %s has no warning", name, f.Need)
+		}
 		_, lowersMemory := fitted.Leaves()["resources.limits.memory"]
 		assert.Equal(t, lowersMemory, strings.Contains(file, "# WARNING: this file lowers the memory"), name)
 		assert.Equal(t, lowersMemory, strings.Contains(report.Text(), "That lowers the memory"), name)
@@ -368,6 +371,15 @@ func TestTheValuesFileMeetsWhatItCanAndHidesNoProtection(t *testing.T) {
 		_, again := check(t, helmvalues.Merge(values, fitted), cluster)
 		assert.Nil(t, again[c.need].Values, name)
 	}
+}
+
+func disablesSomething(values Values) bool {
+	for path, value := range values.Leaves() {
+		if strings.HasSuffix(path, ".enabled") && value == "false" {
+			return true
+		}
+	}
+	return false
 }
 
 func TestWhatTheUserCannotSeeIsUnknown(t *testing.T) {
@@ -387,7 +399,8 @@ func TestWithoutMetricsServerTheNumberOfPeersStays(t *testing.T) {
 	t.Parallel()
 	cluster := clusterWith(t, "groups: []")
 	cluster.MetricsErr = errors.New("not found")
-	_, byNeed := check(t, hardened(t, "{autoscaling: {minReplicas: 5}, podAntiAffinity: soft}"), cluster)
+	report, byNeed := check(t, hardened(t, "{autoscaling: {minReplicas: 5}, podAntiAffinity: soft}"), cluster)
+	assert.Contains(t, report.Warnings(), "WARNING: this file turns off the autoscaler, so the number of peers stays fixed.")
 	assert.Equal(t, map[string]string{"autoscaling.enabled": "false", "replicas": "5"}, byNeed["metrics-server"].Values.Leaves())
 }
 
