@@ -34,7 +34,7 @@ func (o *eraseOptions) addFlags(f *flags) {
 	f.StringVar(&o.replay, "replay", "", "record whose erasures to repeat after a restore; - is standard input")
 	f.StringArrayVar(&o.renamed, "renamed", nil, "OLD=NEW: a replay applies the erasures of OLD to collection NEW too")
 	f.StringSliceVar(&o.only, "only", nil, "a replay erases only in these collections, such as a restored copy")
-	f.duration(&o.timeout, "timeout", 5*time.Minute, "how long to wait for the optimizers of a collection, after which the erasure fails as not final")
+	f.duration(&o.timeout, "timeout", 5*time.Minute, "how long to wait for the optimizers of a collection, or for a running snapshot, after which the erasure fails as not final")
 }
 
 func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -70,14 +70,17 @@ func (o *eraseOptions) run(ctx context.Context, s *session, _ []string) error {
 		out = s.Err
 	}
 	targets, err := o.eraseAll(ctx, eraser, names, erasures, out)
-	if err != nil || o.plan {
+	if err != nil {
 		return err
+	}
+	if o.plan {
+		return o.checkSnapshots(ctx, eraser, names, targets, s.Err)
 	}
 	if o.record != "" {
 		_, _ = fmt.Fprintln(out, "Earlier backups and volume snapshots keep these points until they expire. "+
 			"After a restore, run shepherd erase --replay.")
 	}
-	return o.checkUnchanged(ctx, find, erasures, targets)
+	return errors.Join(o.checkSnapshots(ctx, eraser, names, targets, s.Err), o.checkUnchanged(ctx, find, erasures, targets))
 }
 
 // readNames returns the names in the cluster, with those of --renamed.

@@ -28,6 +28,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/expiry"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
@@ -161,6 +162,26 @@ func TestAReadOnlyClusterIsNotChanged(t *testing.T) {
 	s.Metadata[gate] = "false"
 	s.On("points/delete", func() { s.Metadata[gate] = "true" })
 	assert.Contains(t, s.run(t, record, "erase --replay -"), "not final: the cluster is read-only")
+}
+
+func TestOnlyAnErasureFailsForSnapshots(t *testing.T) {
+	t.Parallel()
+	const erase, record = "erase --where user=1 --collection c --record -", `{"version": 1, "where": {"user": "1"}, "collections": ["c"]}`
+	s := newStubbed(t)
+	s.Snapshots = map[clusterapi.PeerID][]string{1: {"/snapshots/full"}}
+	assert.Regexp(t, `not final: Qdrant's own snapshots .*\n  curl -X DELETE .*/snapshots/full'`, s.run(t, "", erase))
+	assert.Contains(t, s.run(t, record, "erase --replay -"), "warning: Qdrant's own snapshots")
+	assert.Empty(t, s.Changes("snapshots"))
+
+	s.Fail("GET /snapshots", 0)
+	assert.Contains(t, s.run(t, "", erase), "not final: looking for Qdrant's own snapshots")
+	assert.Contains(t, s.run(t, record, "erase --replay -"), "warning: looking for Qdrant's own snapshots")
+}
+
+func TestTheSnapshotsOfAPodAreDeletedThroughAPortForward(t *testing.T) {
+	t.Parallel()
+	kept := []expiry.KeptSnapshots{{URL: "https://q-qdrant-1.q-qdrant-headless.vectors.svc:6333", Paths: []string{"/snapshots/full"}}}
+	assert.Regexp(t, `kubectl port-forward q-qdrant-1 6333.*\n  qcurl '/snapshots/full' -X DELETE$`, (&eraseOptions{}).deletions(kept))
 }
 
 func TestAnErasureNoticesAPromotion(t *testing.T) {

@@ -88,7 +88,8 @@ allowed share at once. In a release, tend does this by itself.`,
 	},
 	"erase": {
 		`Deletes every point whose payload matches, and checks that no replica has one left. This cannot be undone.
-Backups still have the points, so keep the record, and replay it after each restore.`,
+Backups still have the points, so keep the record, and replay it after each restore.
+It fails while a peer keeps one of Qdrant's own snapshots that may have them, and prints the commands that delete it.`,
 		`  kubectl shepherd erase --collection chats --where user=ada --plan
   kubectl shepherd erase --collection chats --where user=ada --record - >> erasures.jsonl`,
 	},

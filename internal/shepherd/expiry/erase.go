@@ -21,7 +21,7 @@ type Eraser struct {
 	Peers clusterclient.Peers
 	// DryRun only counts the points.
 	DryRun bool
-	// Timeout bounds the wait for the optimizers of a collection.
+	// Timeout bounds the wait for the optimizers of a collection, and that for the running snapshots of a peer.
 	Timeout time.Duration
 	// Waiting is told why a wait begins.
 	Waiting func(reason string)

@@ -62,6 +62,8 @@ func (c *Cluster) answer(w http.ResponseWriter, request Request) {
 		http.Error(w, "it is not loaded", http.StatusInternalServerError)
 	case strings.HasSuffix(r.route, "/snapshot"), strings.HasSuffix(r.route, "/partial/create"):
 		writeSnapshot(w, r.replica.Content)
+	case strings.HasPrefix(r.route, "GET ") && strings.Contains(r.route, "/snapshots"):
+		c.answerForSnapshots(w, request)
 	default:
 		result, isRead := c.read(r)
 		if !isRead {
@@ -159,7 +161,7 @@ func (c *Cluster) telemetry(peer clusterapi.PeerID) object {
 	})
 	return object{
 		"app":         object{"version": c.version(), "startup": time.Unix(1, 0)},
-		"collections": object{"number_of_collections": len(collections), "collections": collections},
+		"collections": object{"number_of_collections": len(collections), "collections": collections, "snapshots": c.runningSnapshots(peer)},
 		"cluster":     object{"status": object{"peer_id": peer}},
 	}
 }

@@ -31,6 +31,9 @@ type Cluster struct {
 	Metadata    map[string]string
 	Aliases     map[string]string
 	Collections map[string]*Collection
+	// Snapshots has the paths of each peer's snapshots, and Snapshotting the collection or alias of which it is writing one.
+	Snapshots    map[clusterapi.PeerID][]string
+	Snapshotting map[clusterapi.PeerID]string
 	// Version replaces the default, unless it is empty.
 	Version string
 	// Before is called ahead of each answer. If it returns a status, that is the answer and nothing changes.
