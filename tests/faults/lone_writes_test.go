@@ -164,13 +164,13 @@ func (p *pod) record() protocol.LoneWrites {
 }
 
 func covers(record protocol.LoneWrites, write ledger.Timing) bool {
-	return slices.ContainsFunc(record, func(span protocol.LoneSpan) bool {
+	return slices.ContainsFunc(record, func(span protocol.Span) bool {
 		return write.Sent.After(span.From) && write.Acknowledged.Before(span.Until)
 	})
 }
 
 // requireRecorded accepts lost writes only within the record.
-func (s *partition) requireRecorded(lost map[uint64]ledger.Timing) protocol.LoneSpan {
+func (s *partition) requireRecorded(lost map[uint64]ledger.Timing) protocol.Span {
 	s.t.Logf("a acknowledged writes for %s after the cut, and %d are lost", s.window(), len(lost))
 	record := s.a.record()
 	require.Len(s.t, record, 1)

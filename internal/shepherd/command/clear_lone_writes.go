@@ -4,26 +4,17 @@ import (
 	"context"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
-type clearLoneWritesOptions struct {
-	clusterFlags
-	until string
-}
-
-func (o *clearLoneWritesOptions) addFlags(f *flags) {
-	f.include(&o.clusterFlags)
-	f.StringVar(&o.until, "until", "", "clear the spans that had ended by this time, as status prints it; without it, only list the spans")
-}
+type clearLoneWritesOptions struct{ clearFlags }
 
 func (o *clearLoneWritesOptions) run(ctx context.Context, s *session, _ []string) error {
-	until, err := time.Parse(time.RFC3339, o.until)
-	if err != nil && o.until != "" {
-		return commandline.Usage("--until (%s): %q is no time such as 2027-01-04T12:00:00Z", variable("until"), o.until)
+	until, err := o.time()
+	if err != nil {
+		return err
 	}
 	client, err := o.kube(s)
 	if err != nil {
@@ -52,12 +43,5 @@ func carryOutClearance(ctx context.Context, s *session, client *kube.Client, c d
 			return err
 		}
 	}
-	lines := ""
-	for _, span := range c.Cleared {
-		lines += "cleared: " + span + "\n"
-	}
-	for _, span := range c.Open {
-		lines += "not cleared: " + span + "\n"
-	}
-	return s.printf("%s", lines)
+	return printSpans(s, c.Cleared, c.Open)
 }

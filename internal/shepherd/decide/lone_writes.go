@@ -22,7 +22,7 @@ func loneWriteNotes(f Snapshot) (notes []Note) {
 	return notes
 }
 
-func describeSpan(claim kube.Claim, span protocol.LoneSpan, mostNames int) string {
+func describeSpan(claim kube.Claim, span protocol.Span, mostNames int) string {
 	return fmt.Sprintf("pod %s may have lost acknowledged writes to %s between %s and %s", claim.Pod(),
 		FirstNames(span.Collections, mostNames), span.From.Format(time.RFC3339), span.Until.Format(time.RFC3339))
 }

@@ -61,7 +61,7 @@ func OpenRecord(storage string, claims Claims, ordinal int, log *slog.Logger) *R
 }
 
 // Add returns at once, and has the spans written.
-func (r *Record) Add(spans ...protocol.LoneSpan) {
+func (r *Record) Add(spans ...protocol.Span) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next := r.spans.With(spans...)

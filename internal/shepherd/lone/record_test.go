@@ -20,7 +20,7 @@ import (
 func spansAt(hours ...int) (spans protocol.LoneWrites) {
 	for _, hour := range hours {
 		from := time.Date(2027, 1, 4, hour, 0, 0, 0, time.UTC)
-		spans = append(spans, protocol.LoneSpan{From: from, Until: from.Add(time.Minute), Collections: []string{"docs"}})
+		spans = append(spans, protocol.Span{From: from, Until: from.Add(time.Minute), Collections: []string{"docs"}})
 	}
 	return spans
 }

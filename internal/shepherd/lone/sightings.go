@@ -32,8 +32,8 @@ type sighting struct {
 	at   time.Time
 }
 
-func spanOf(collection string, s sighting, until time.Time) protocol.LoneSpan {
-	return protocol.LoneSpan{
+func spanOf(collection string, s sighting, until time.Time) protocol.Span {
+	return protocol.Span{
 		From:        s.calm.Add(-marginBefore).Truncate(time.Second).UTC(),
 		Until:       until.Add(2 * marginAfter).Truncate(marginAfter).UTC(),
 		Collections: []string{collection},
@@ -80,7 +80,7 @@ func (w *Watch) recordAll() {
 }
 
 func (w *Watch) record(until time.Time) {
-	var spans []protocol.LoneSpan
+	var spans []protocol.Span
 	for _, collection := range slices.Sorted(maps.Keys(w.sightings)) {
 		spans = append(spans, spanOf(collection, w.sightings[collection], until))
 	}

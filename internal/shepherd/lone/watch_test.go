@@ -234,7 +234,7 @@ func TestWhatIsFenced(t *testing.T) {
 	})
 }
 
-func requireOneSpan(t *testing.T, p *pod, from, until time.Time) protocol.LoneSpan {
+func requireOneSpan(t *testing.T, p *pod, from, until time.Time) protocol.Span {
 	t.Helper()
 	require.Len(t, p.record(), 1)
 	span := p.record()[0]

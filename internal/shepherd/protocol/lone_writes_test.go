@@ -14,10 +14,10 @@ func TestARecordContainsEverySpanThatWasAdded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var record LoneWrites
-		var added []LoneSpan
+		var added []Span
 		for range rapid.IntRange(1, 30).Draw(t, "spans") {
 			from := time.Unix(rapid.Int64Range(0, 5000).Draw(t, "from"), 0).UTC()
-			span := LoneSpan{
+			span := Span{
 				From: from, Until: from.Add(time.Duration(rapid.IntRange(1, 200).Draw(t, "seconds")) * time.Second),
 				Collections: []string{rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "collection")},
 			}
@@ -26,10 +26,10 @@ func TestARecordContainsEverySpanThatWasAdded(t *testing.T) {
 		}
 		stored, err := ParseLoneWrites(record.String())
 		require.NoError(t, err)
-		assert.LessOrEqual(t, len(stored), mostLoneSpans)
+		assert.LessOrEqual(t, len(stored), mostSpans)
 		assert.Equal(t, stored, stored.With(added...), "to add a span again changes nothing")
 		for _, span := range added {
-			assert.True(t, slices.ContainsFunc(stored, func(s LoneSpan) bool {
+			assert.True(t, slices.ContainsFunc(stored, func(s Span) bool {
 				within := !span.From.Before(s.From) && !span.Until.After(s.Until)
 				return within && slices.Contains(s.Collections, span.Collections[0])
 			}))
