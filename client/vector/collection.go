@@ -335,10 +335,10 @@ func (c *Collection[T]) AwaitIndexed(ctx context.Context) (Info, error) {
 // CustomSharding. A new replication factor applies to new shards only. To replicate existing shards, create the
 // replicas with the cluster API.
 //
-// Any change but one of the metadata cancels a running optimization, and Qdrant 1.19.0 then brings back the points that
-// were deleted since it began. So do DropVector and AddVectors. After deletes, stop them and wait for the
-// optimizers first. AwaitIndexed is enough for one replica. With more, run `shepherd await-optimizers`, because a peer
-// reports only one replica of each shard.
+// Any change but one of the metadata cancels a running optimization, and Qdrant 1.19.0 then undoes the updates and
+// deletes since it began: deleted points return, and searches find the old versions of updated ones. So do DropVector
+// and AddVectors. Stop the writers, and wait for the optimizers first. AwaitIndexed is enough for one replica. With
+// more, run `shepherd await-optimizers`, because a peer reports only one replica of each shard.
 func (c *Collection[T]) Alter(ctx context.Context, settings ...Setting) error {
 	act := "altering collection " + c.name
 	wanted, err := gather(settings)

@@ -18,8 +18,8 @@ import (
 // delayed index it builds the index once. Until then searches compare all vectors, so this is for collections that
 // nobody searches yet.
 //
-// A Load does not delay the index of a collection that is being optimized: a change of the optimizers would bring back
-// the points that were deleted since the optimization began (qdrant#10364). LoadStats.Deferred says what it did.
+// A Load does not delay the index of a collection that is being optimized: a change of the optimizers would undo the
+// updates and deletes since the optimization began (qdrant#10364). LoadStats.Deferred says what it did.
 type Deferral int
 
 const (

@@ -48,8 +48,8 @@ func (d Difference) Rebuilds() bool {
 	return sparseIndex || d.in("vectors", "hnsw_config", "quantization_config", "on_disk_payload", "payload")
 }
 
-// RecreatesOptimizers reports whether an update of the field stops the running optimizers, which brings points back
-// that were deleted during the optimization (qdrant#10364).
+// RecreatesOptimizers reports whether an update of the field stops the running optimizers, which undoes the updates
+// and deletes that came during the optimization (qdrant#10364).
 func (d Difference) RecreatesOptimizers() bool { return !d.in("metadata", "strict_mode_config") }
 
 // CompareDeclared returns the declared fields in which a reported configuration differs. Defaults and synonyms are equal.

@@ -26,11 +26,13 @@ func eachPage(t *testing.T, each func(name, text string)) {
 func TestAPageThatChangesACollectionWaitsForAllReplicas(t *testing.T) {
 	t.Parallel()
 	changes := regexp.MustCompile(`PATCH /collections/|/collections/\w+ -X PATCH`)
+	onlyDeletes := regexp.MustCompile(`(?i)(stop(ped)?|pause) (the |its )?deletes`)
 	eachPage(t, func(name, text string) {
 		if changes.MatchString(text) {
 			assert.Contains(t, text, "await-optimizers", name)
-			assert.Regexp(t, `(?i)stop(ped)? (the|its) (deletes|writers)`, text, name)
+			assert.Regexp(t, `(?i)stop(ped)? (the|its) writers`, text, name)
 		}
+		assert.Empty(t, onlyDeletes.FindString(text), "%s: a change undoes updates too", name)
 	})
 }
 

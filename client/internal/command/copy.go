@@ -285,7 +285,7 @@ func (c *copying) write(ctx context.Context, source *origin) (vector.LoadStats, 
 			progress.Acknowledged += examined
 			show.update(progress)
 		})
-		// The optimizers stay as they are, because a change of them can bring deleted points back.
+		// The optimizers stay as they are, because a change of them can undo updates and deletes.
 		options = vector.LoadOptions{DeferIndexing: vector.DeferNever, OnlyNew: true}
 	}
 	all := c.embedding.embed(ctx, c.prepared(points), embedJob{vectorName: c.vectorName, show: show})

@@ -159,7 +159,7 @@ func (p *pair) catchUp(ctx context.Context) error {
 	if err := p.completeSchema(ctx); err != nil {
 		return err
 	}
-	// The optimizers stay as they are, because a change of them can bring deleted points back.
+	// The optimizers stay as they are, because a change of them can undo updates and deletes.
 	if err := p.write(ctx, p.plan.Missing+p.plan.Changed, vector.DeferNever); err != nil {
 		return fmt.Errorf("writing to collection %s: %w", p.plan.Collection, err)
 	}

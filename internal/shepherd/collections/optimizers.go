@@ -10,13 +10,13 @@ import (
 )
 
 // CheckNotOptimizing asks every replica, because a peer reports only one of each shard in the status of a collection. An update
-// of a collection cancels its optimizations, and Qdrant 1.19.0 then brings back the points that were deleted since they began.
+// of a collection cancels its optimizations, and Qdrant 1.19.0 then undoes the updates and deletes since they began.
 // The error names all replicas that may be optimizing.
 func CheckNotOptimizing(ctx context.Context, peers clusterclient.Peers, name string) error {
 	return checkReplicas(ctx, peers, name, false)
 }
 
-// CheckIdle also fails for queued writes: they may be deletes, and may start an optimizer. It can fail for as long as clients write.
+// CheckIdle also fails for queued writes: they may start an optimizer, and be undone. It can fail for as long as clients write.
 func CheckIdle(ctx context.Context, peers clusterclient.Peers, name string) error {
 	return checkReplicas(ctx, peers, name, true)
 }

@@ -20,7 +20,7 @@ type change struct {
 	// the collection.
 	field, vector string
 	body          clusterapi.Object
-	// recreatesOptimizers is true if the change brings deleted points back during an optimization (qdrant#10364).
+	// recreatesOptimizers is true if the change undoes updates and deletes during an optimization (qdrant#10364).
 	recreatesOptimizers bool
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // WithMinReplicas returns the state in which every shard should have at least so many replicas. The settings of the
-// collections stay as they are on the servers, because a change during an optimization can bring deleted points back.
+// collections stay as they are on the servers, because a change during an optimization can undo updates and deletes.
 func (p ClusterState) WithMinReplicas(least int) ClusterState {
 	p.Collections = slices.Clone(p.Collections)
 	for i := range p.Collections {
