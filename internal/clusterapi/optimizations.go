@@ -1,9 +1,11 @@
 package clusterapi
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Optimizations tells a replica that is optimizing from one that only needs an optimization. Both are yellow. The server
@@ -20,27 +22,56 @@ type Optimizations struct {
 // (lib/shard/src/tracker.rs).
 func (o *Optimizations) UnmarshalJSON(data []byte) error {
 	var wire struct {
-		NewestFirst []wireOptimization `json:"log"`
+		NewestFirst []Optimization `json:"log"`
 	}
 	if err := json.Unmarshal(data, &wire); err != nil {
 		return err
 	}
-	o.NoneRuns = wire.NewestFirst != nil && !slices.ContainsFunc(wire.NewestFirst, wireOptimization.mayRun)
-	if i := slices.IndexFunc(wire.NewestFirst, wireOptimization.givenUp); i >= 0 {
+	o.NoneRuns = wire.NewestFirst != nil && !slices.ContainsFunc(wire.NewestFirst, Optimization.mayRun)
+	if i := slices.IndexFunc(wire.NewestFirst, Optimization.GivenUp); i >= 0 {
 		o.lastGivenUp = wire.NewestFirst[i].UUID
 	}
 	return nil
 }
 
-type wireOptimization struct {
-	UUID   string `json:"uuid"`
-	Status any    `json:"status"`
+// Optimization is an entry of a replica's log. End is zero while it runs.
+type Optimization struct {
+	UUID   string    `json:"uuid"`
+	Status any       `json:"status"`
+	Start  time.Time `json:"start_at"`
+	End    time.Time `json:"end_at"`
 }
 
-func (o wireOptimization) givenUp() bool { return o.Status != "done" && o.Status != "optimizing" }
+// OptimizationLogs returns the log of each replica of this peer. The answer also describes each segment, so it is several
+// times as large as that of State.
+func (c *Client) OptimizationLogs(ctx context.Context) (map[ShardName][]Optimization, error) {
+	type shards struct {
+		ID     string `json:"id"`
+		Shards []struct {
+			ID    ShardID `json:"id"`
+			Local struct {
+				Optimizations struct {
+					Log []Optimization `json:"log"`
+				} `json:"optimizations"`
+			} `json:"local"`
+		} `json:"shards"`
+	}
+	logs := map[ShardName][]Optimization{}
+	err := eachCollectionAt(ctx, c, "reading the logs of optimizations", optimizationsLevel, func(one shards) {
+		for _, s := range one.Shards {
+			if log := s.Local.Optimizations.Log; log != nil {
+				logs[ShardName{one.ID, s.ID}] = log
+			}
+		}
+	})
+	return logs, err
+}
+
+// GivenUp reports whether the optimization was cancelled or has failed.
+func (o Optimization) GivenUp() bool { return o.Status != "done" && o.Status != "optimizing" }
 
 // mayRun is true for an unknown status too.
-func (o wireOptimization) mayRun() bool {
+func (o Optimization) mayRun() bool {
 	reason, _ := o.Status.(map[string]any)
 	return o.Status != "done" && reason["cancelled"] == nil && reason["error"] == nil
 }

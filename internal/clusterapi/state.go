@@ -22,6 +22,10 @@ type State struct {
 	RecoveryMode bool
 	// Quota is nil for servers before 1.19, and for a key without access to everything.
 	Quota *Quota
+	// Commit and Pending are those of the peer's consensus.
+	Commit, Pending uint64
+	// FailedOptimizations is the sum over the peer's replicas. Each counts from 0 when its optimizers are recreated.
+	FailedOptimizations int
 	// Collections are in order of their names.
 	Collections []CollectionState
 }
@@ -96,7 +100,7 @@ func (w *wireState) check() error {
 func (w *wireState) state() State {
 	s := State{
 		PeerID: w.peer, Version: w.app.Version, Started: w.app.Startup, RecoveryMode: w.app.Features.RecoveryMode,
-		Quota: w.quota, Collections: w.collections,
+		Quota: w.quota, Commit: w.commit, Pending: w.pending, FailedOptimizations: w.failed, Collections: w.collections,
 	}
 	for i := range s.Collections {
 		c := &s.Collections[i]
@@ -105,7 +109,7 @@ func (w *wireState) state() State {
 			// A server without cluster mode does not report its id, but it has only its own replicas.
 			r.Local = r.Peer == s.PeerID || s.PeerID == 0
 			if !r.Local {
-				r.Points, r.Bytes = 0, 0
+				r.Points, r.Bytes, r.Applied = 0, 0, 0
 				r.Dummy, r.Optimizing = false, false
 			}
 			r.Dummy = r.Dummy || r.Local && s.RecoveryMode

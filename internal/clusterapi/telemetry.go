@@ -16,6 +16,9 @@ type wireState struct {
 	app   wireApp
 	peer  PeerID
 	quota *Quota
+	// These become Commit, Pending and FailedOptimizations of the State.
+	commit, pending uint64
+	failed          int
 	// listed is true if the answer has a list of collections; number is how many it says there are.
 	listed      bool
 	number      int
@@ -56,6 +59,7 @@ type wireShards struct {
 	listed   bool
 	ids      []ShardID
 	replicas []Replica
+	failed   int
 }
 
 // UnmarshalJSONFrom decodes the list without an allocation for each shard.
@@ -69,12 +73,13 @@ func (w *wireShards) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 		}
 		states = shard.States
 		w.ids = append(w.ids, shard.ID)
+		w.failed += shard.Local.Optimizers.Durations.Failed
 		for _, said := range shard.States {
 			// Only the peer's own replica has a local part. State clears it on those of other peers.
 			w.replicas = append(w.replicas, Replica{
 				Shard: shard.ID, ShardKey: string(shard.Key), Peer: said.peer, State: said.state, Points: shard.Local.Points,
 				Bytes: shard.Local.VectorsBytes + shard.Local.PayloadsBytes, Dummy: bool(shard.Local.Variant),
-				Optimizing: shard.Local.Status == "yellow",
+				Optimizing: shard.Local.Status == "yellow", Applied: uint64(shard.Local.Queue.Applied),
 			})
 		}
 		return nil
@@ -91,8 +96,27 @@ type wireShard struct {
 		Points        int         `json:"num_points"`
 		VectorsBytes  int64       `json:"vectors_size_bytes"`
 		PayloadsBytes int64       `json:"payloads_size_bytes"`
+		Queue         struct {
+			Applied wireApplied `json:"op_num"`
+		} `json:"update_queue"`
+		Optimizers struct {
+			Durations struct {
+				Failed int `json:"fail_count"`
+			} `json:"optimizations"`
+		} `json:"optimizations"`
 	} `json:"local"`
 	States wireReplicas `json:"replicate_states"`
+}
+
+// wireApplied is Replica.Applied. A pointer would cost an allocation for each replica.
+type wireApplied uint64
+
+func (a *wireApplied) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	value, err := d.ReadValue()
+	if number, invalid := strconv.ParseUint(string(value), 10, 64); invalid == nil {
+		*a = wireApplied(number + 1)
+	}
+	return err
 }
 
 // wireKey is a shard key: a string, a number, or null.
@@ -196,11 +220,13 @@ func decodeState(r io.Reader) (State, error) {
 func (w *wireState) decodePeer(d *jsontext.Decoder) error {
 	var cluster struct {
 		Status struct {
-			PeerID PeerID `json:"peer_id"`
+			PeerID  PeerID `json:"peer_id"`
+			Commit  uint64 `json:"commit"`
+			Pending uint64 `json:"pending_operations"`
 		} `json:"status"`
 	}
 	err := jsonv2.UnmarshalDecode(d, &cluster)
-	w.peer = cluster.Status.PeerID
+	w.peer, w.commit, w.pending = cluster.Status.PeerID, cluster.Status.Commit, cluster.Status.Pending
 	return err
 }
 
@@ -228,6 +254,7 @@ func (w *wireState) decodeList(d *jsontext.Decoder) error {
 			return fmt.Errorf("the telemetry lacks the shards of collection %s", collection.ID)
 		}
 		w.collections = append(w.collections, collection.state())
+		w.failed += collection.Shards.failed
 		return nil
 	})
 }

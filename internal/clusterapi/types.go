@@ -174,6 +174,9 @@ type Replica struct {
 	Dummy bool
 	// Optimizing is true while the status of the replica is yellow. It is returned like Dummy.
 	Optimizing bool
+	// Applied is the op_num of the last applied write plus one, or 0 if the server does not report it. It is returned
+	// like Dummy.
+	Applied uint64
 }
 
 // Transfer is a shard transfer in progress from one peer to another.

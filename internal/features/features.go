@@ -30,7 +30,7 @@ var (
 var (
 	Moves       = Feature{"moves", "tend neither copies, moves nor drops replicas", bothTested}
 	Comparisons = Feature{"comparisons", "replicas are not compared or repaired, and shepherd erase refuses", bothTested}
-	Indexing    = Feature{"indexing", "tend does not look for large collections without a graph", bothTested}
+	Indexing    = Feature{"indexing", "tend does not look for large collections without a graph, or for cancelled optimizations", bothTested}
 	Backups     = Feature{"backups", "no backup is taken", bothTested}
 	Restores    = Feature{"restores", "shepherd restore refuses without --accept-differences", bothTested}
 	Incremental = Feature{"incremental", "incremental backups copy every shard whole", newestOnly}

@@ -37,6 +37,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -59,6 +60,7 @@ var shepherdFaults = map[string]fault{
 	"a-point-without-a-date":       {happen: undatedPoint},
 	"an-unshipped-audit-log":       {happen: unshippedAudit},
 	"lone-writes":                  {happen: loneWrites},
+	"a-cancelled-optimization":     {happen: cancelledOptimization},
 	"a-fenced-peer":                {happen: fencedPeer},
 	"replicas-that-differ":         {happen: differingReplicas},
 	"a-red-collection":             {happen: redCollection},
@@ -243,6 +245,17 @@ func loneWrites(t *testing.T, r *release) {
 		require.NoError(t, os.CopyFS(env["SHEPHERD_STORAGE"], os.DirFS("../compatibility/testdata/formats/lone-writes")))
 		m.run(t, m.DialFrom(1), env, "watch", "--listen="+qdrantprocess.FreeAddress(t), "--metrics-listen="+qdrantprocess.FreeAddress(t))
 	}, "ShepherdLoneWrites")
+}
+
+// cancelledOptimization has a change of a collection whose graph is being built, after a delete.
+func cancelledOptimization(t *testing.T, r *release) {
+	c := r.cluster(t, 1)
+	r.managedServers(t, c)
+	r.fires(t, func() {
+		server := busytest.Server{URL: c.Servers[0].URL()}
+		server.Create(t, "words")
+		server.Call(t, http.MethodPatch, "/collections/words?timeout=120", `{"optimizers_config": {"max_optimization_threads": 0}}`)
+	}, "ShepherdOptimizationCancelled")
 }
 
 // differingReplicas has a replica that is put back to the time before a write.

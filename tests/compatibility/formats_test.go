@@ -56,6 +56,23 @@ func TestAStoredRecordOfLoneWrites(t *testing.T) {
 	assert.JSONEq(t, text, record.String())
 }
 
+func TestAStoredRecordOfCancelledOptimizations(t *testing.T) {
+	t.Parallel()
+	var data map[string]string
+	require.NoError(t, json.Unmarshal(read(t, formats, "cancelled-optimizations.json"), &data))
+	record, err := protocol.ReadCancelledOptimizations(data)
+	require.NoError(t, err)
+	at := func(hour, minute int) time.Time { return time.Date(2027, 1, 4, hour, minute, 0, 0, time.UTC) }
+	assert.Equal(t, protocol.CancelledOptimizations{
+		Open:    protocol.Spans{{From: at(12, 0), Until: at(12, 7), Collections: []string{"docs", "words"}}},
+		Cleared: protocol.Spans{{From: at(9, 0), Until: at(9, 1), Collections: []string{"docs"}}},
+		Judged:  map[string]time.Time{"q-qdrant-0": at(12, 7).Add(-4876543211 * time.Nanosecond)},
+	}, record)
+	written := map[string]string{}
+	record.Write(written)
+	assert.Equal(t, data, written)
+}
+
 func TestAStoredSetOfVolumeSnapshots(t *testing.T) {
 	t.Parallel()
 	var stored snapshotv1.VolumeSnapshotList

@@ -37,7 +37,7 @@ func TestCommandsReadWhatTheChartSets(t *testing.T) {
 	o := chart.Render(t, everything)
 	made := chart.Render(t, withShepherd+withKeys)
 	// The commands that people run in tend's pod find there what they need.
-	people := []string{"status", "plan", "scale", "accept-loss", "clear-lone-writes", "await-optimizers", "recover-majority"}
+	people := []string{"status", "plan", "scale", "accept-loss", "clear-lone-writes", "clear-undone-writes", "await-optimizers", "recover-majority"}
 	each(t, map[string]corev1.Container{
 		"start": o.Sidecar(t, "shepherd-start"), "watch": o.Sidecar(t, "shepherd-watch"), "tend": tend(t, o),
 		"check": o.Pod(t, "q-qdrant-test").Spec.Containers[0], "generate-key": made.Job(t, "q-qdrant-keys").Spec.Template.Spec.Containers[0],

@@ -272,7 +272,7 @@ groups:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDrainBlocked.md
 
       - alert: ShepherdNeedsAttention
-        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites", reason!="OptimizationCancelled", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
         labels:
           severity: warning
@@ -392,6 +392,21 @@ groups:
             /shepherd status names the collections and the time. Make the points of that time equal to their source, and
             replay nothing.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdLoneWrites.md
+
+      - alert: ShepherdOptimizationCancelled
+        expr: |-
+          max by (namespace, job, collection) (shepherd_optimization_cancelled_timestamp_seconds{job="shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Writes to collection {{ $labels.collection }} may be undone
+          description: >-
+            An optimization was cancelled or has failed shortly before {{ $value | humanizeTimestamp }}. Points that
+            were deleted while it ran may be back, and searches may find the old versions of updated points.
+          runbook: >-
+            /shepherd status names the time. Restart the pods one by one, and repeat the deletes of that time.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdOptimizationCancelled.md
 
       - alert: ShepherdPeersWithoutPod
         expr: max by (namespace, job) (shepherd_peers_without_pod{job="shepherd"}) > 0

@@ -92,6 +92,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("repair COLLECTION[/SHARD]", "Save the points that differ, then repair the other replicas from the one you choose", one, &repairOptions{}),
 		cmd("accept-loss COLLECTION/SHARD…", "Accept the loss of shards that have no healthy replica, so that recovery can continue", someShards, &acceptLossOptions{}),
 		cmd("clear-lone-writes", "List the times in which acknowledged writes may have been lost, or clear them", none, &clearLoneWritesOptions{}),
+		cmd("clear-undone-writes", "List the times in which an optimization may have undone writes, or clear them", none, &clearUndoneWritesOptions{}),
 		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
 		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},
 			cmd("status", "Show the age of each collection's copy", none, &standbyStatusOptions{}),

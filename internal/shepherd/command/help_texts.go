@@ -65,8 +65,8 @@ load the new one within a week. After a stolen key, use --now.`,
   kubectl shepherd certificates rotate --authority`,
 	},
 	"await-optimizers": {
-		`Run this before you change a collection's settings, and stop its deletes first: a change during an optimization
-brings deleted points back. It asks every replica, whereas the status green speaks for one of each shard. It exits
+		`Run this before you change a collection's settings, and stop the writers first: a change during an optimization
+undoes updates and deletes. It asks every replica, whereas the status green speaks for one of each shard. It exits
 with 1 unless all peers answer, and each replica is Active, has no queued writes, and is green, grey or without
 optimizers.`,
 		`  kubectl shepherd await-optimizers docs`,
@@ -108,6 +108,12 @@ without their points, which only a restore brings back. It asks before it begins
 changes no data, and a span that has ended after --until stays.`,
 		`  kubectl shepherd clear-lone-writes
   kubectl shepherd clear-lone-writes --until 2027-01-04T12:00:35Z`,
+	},
+	"clear-undone-writes": {
+		`Ends the alert ShepherdOptimizationCancelled, after you have restarted the pods and repeated the deletes of
+those times. It changes no data, and a span that has ended after --until stays.`,
+		`  kubectl shepherd clear-undone-writes
+  kubectl shepherd clear-undone-writes --until 2027-01-04T12:00:35Z`,
 	},
 	"recover-majority": {
 		`Makes one surviving peer the only voter, so that the cluster can be rebuilt around it. Use it only if the

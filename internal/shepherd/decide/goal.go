@@ -43,6 +43,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	notes = append(notes, comparisonNotes(f, p)...)
 	notes = append(notes, fenceNotes(f, p.At)...)
 	notes = append(notes, loneWriteNotes(f)...)
+	notes = append(notes, cancelledOptimizationNotes(f)...)
 	notes = append(notes, lostPeerNotes(f, p)...)
 	notes = append(notes, strangers(f, p)...)
 	notes = append(notes, mismatches(f, p)...)

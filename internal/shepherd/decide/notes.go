@@ -50,6 +50,8 @@ const (
 	GrowthBlocked   = "GrowthBlocked"
 	Omitted         = "Omitted"
 
+	OptimizationCancelled = "OptimizationCancelled"
+
 	ConsensusStopped = "ConsensusStopped"
 	UnsafeTimeout    = "UnsafeTimeout"
 	RolloutStuck     = "RolloutStuck"

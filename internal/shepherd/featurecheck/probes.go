@@ -33,6 +33,7 @@ var probes = []probe{
 		by(features.Moves, features.Backups, features.Restores, features.Standby)},
 	{"settings in the telemetry", (*scratch).trySettings, by(features.Backups, features.Restores, features.Standby)},
 	{"vector counts in the telemetry", (*scratch).tryVectorCounts, by(features.Indexing)},
+	{"optimizations in the telemetry", (*scratch).tryOptimizations, by(features.Indexing)},
 	{"the cluster's metadata", (*scratch).tryMetadata, by(features.Backups, features.Standby)},
 	{"scrolling a replica", (*scratch).tryScroll,
 		by(features.Comparisons, features.Backups, features.Restores, features.Standby)},
@@ -42,7 +43,8 @@ var probes = []probe{
 	{"the layout of a shard's snapshot", (*scratch).tryStream, by(features.Backups)},
 	{"searching the audit log", (*scratch).tryAudit, by(features.Audit)},
 	{"partial snapshots and their manifests", (*scratch).tryPartialSnapshots, by(features.Standby)},
-	{"the update queue in the telemetry", (*scratch).tryQueue, by(features.Comparisons, features.Backups, features.Standby)},
+	{"the update queue in the telemetry", (*scratch).tryQueue,
+		by(features.Comparisons, features.Indexing, features.Backups, features.Standby)},
 	{"uploading a snapshot to another collection", (*scratch).tryUpload, by(features.Restores)},
 	{"the fixed files of sealed segments", (*scratch).trySharedSegments, by(features.Incremental, features.Log)},
 	{"the format of the WAL", (*scratch).tryWAL, by(features.Log)},
@@ -100,6 +102,27 @@ func (s *scratch) tryVectorCounts(ctx context.Context) error {
 	}
 	if vectors == 0 {
 		return errors.New("it counts no vectors in the scratch collection")
+	}
+	return nil
+}
+
+// tryOptimizations accepts an empty log, because the configuration of a server can keep the optimizers idle.
+func (s *scratch) tryOptimizations(ctx context.Context) error {
+	if err := s.awaitIndex(ctx); err != nil {
+		return err
+	}
+	logs, err := s.peer.OptimizationLogs(ctx)
+	if err != nil {
+		return err
+	}
+	log, listed := logs[clusterapi.ShardName{Collection: s.source}]
+	if !listed {
+		return errors.New("it has no log of the scratch collection")
+	}
+	for _, o := range log {
+		if o.Start.IsZero() || o.GivenUp() {
+			return fmt.Errorf("it has an optimization that began at %s, with the status %v", o.Start, o.Status)
+		}
 	}
 	return nil
 }

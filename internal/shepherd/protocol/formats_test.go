@@ -50,6 +50,7 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		LostPeers{Pod: "u", Ordinals: []int{2}}.String(): `{"pod":"u","ordinals":[2]}`,
 		AnnotationLoneWrites:                             "qdrant-shepherd.io/lone-writes-v1",
 		AnnotationLoneWritesCleared:                      "qdrant-shepherd.io/lone-writes-cleared",
+		KeyCancelledOptimizations:                        "cancelledOptimizations.v1",
 		PeerText(4404843217):                             "4404843217",
 		PeerText(Founding):                               "founding",
 		KeyMinReplicas:                                   "minReplicas",
