@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,13 +19,26 @@ import (
 	"golang.org/x/tools/go/gcexportdata"
 )
 
+// deprecated matches the names and packages that docs/compatibility.md calls deprecated. A record leaves them out, so that
+// it does not bind later releases to them. `vector load` still has --profile and QDRANT_PROFILE.
+var deprecated = regexp.MustCompile(`^(` + strings.Join([]string{
+	`value (pdb|autoscaling\.scale(Up|Down)|persistence\.scratch)(\..+)?`,
+	`value (collection\.(vectors|payload)OnDisk|hnsw\.onDisk|tls\.enabled)`,
+	`value strictMode\.max(ResidentMemory|DiskUsage)Percent`,
+	`command cmd/vector( .+)?`,
+	`command client/cmd/vector query (--profile|QDRANT_PROFILE)`,
+	`json vector (payload_)?on_disk`,
+	`pkg-(vector|qdranttest)\.gz`,
+}, "|") + `)$`)
+
 // TestRecord writes the record of the release RELEASE from its source tree in TREE.
 func TestRecord(t *testing.T) {
 	tree, record := os.Getenv("TREE"), filepath.Join(releases, os.Getenv("RELEASE"))
 	require.NoDirExists(t, record, "the record of a release never changes")
 	client := filepath.Dir(existing(tree, "client/vector", "pkg/vector")[0])
+	names := slices.DeleteFunc(surface(t, tree), deprecated.MatchString)
 	files := map[string][]byte{
-		"names.txt":                []byte(strings.Join(surface(t, tree), "\n") + "\n"),
+		"names.txt":                []byte(strings.Join(names, "\n") + "\n"),
 		"defaults.yaml":            regexp.MustCompile(`(?m)^ *(#.*)?\n`).ReplaceAll(read(t, tree, "charts/qdrant/values.yaml"), nil),
 		"examples/example_test.go": read(t, tree, client, "vector/example_test.go"),
 		"examples/main_test.go":    bytes.ReplaceAll(read(t, "testdata/main_test.go"), []byte(module+"client"), []byte(module+client)),
@@ -38,6 +52,9 @@ func TestRecord(t *testing.T) {
 		files["values/"+filepath.Base(file)] = read(t, file)
 	}
 	for name, p := range public(t, tree) {
+		if deprecated.MatchString(name) {
+			continue
+		}
 		var data bytes.Buffer
 		compressed := gzip.NewWriter(&data)
 		// Without positions, which have paths of this machine.
