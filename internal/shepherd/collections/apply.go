@@ -31,6 +31,9 @@ type Applier struct {
 	Recreate []string
 	// PeerTimeout is the timeout with which the servers forward writes.
 	PeerTimeout time.Duration
+	// WriteConsistencyFactor is that of a new collection that declares none. With 0, it follows the declared replication
+	// factor.
+	WriteConsistencyFactor int
 	// DryRun only reports the changes.
 	DryRun bool
 	// Report receives each change.
@@ -94,7 +97,7 @@ func (a *Applier) create(ctx context.Context, peers clusterclient.Peers, name st
 	if err := mayCreate(want, hasExisted); err != nil {
 		return err
 	}
-	request := collectionconfig.DeclaredCreation(want.Config)
+	request := collectionconfig.DeclaredCreation(withWriteConsistency(want.Config, a.WriteConsistencyFactor))
 	err := a.do("collection "+name+": create", func() error { return peers.First().CreateCollection(ctx, name, request) })
 	if err != nil {
 		return err

@@ -1,9 +1,12 @@
 package collections
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 )
@@ -22,6 +25,23 @@ func mayCreate(want declaration.Collection, hasExisted bool) error {
 			"declare its size and distance, or {} for no vectors")
 	}
 	return want.CheckSettings()
+}
+
+// withWriteConsistency completes the configuration of a new collection. The server's default fits only the server's
+// replication factor: two of two replicas refuse writes in every restart, and one of three loses them in a partition. An
+// existing collection is compared with its declaration alone, and so keeps its factor.
+func withWriteConsistency(declared clusterapi.Object, chosen int) clusterapi.Object {
+	replicas := collectionconfig.Number(declared["replication_factor"])
+	if declared["write_consistency_factor"] != nil || replicas == 0 && chosen == 0 {
+		return declared
+	}
+	derived := 1
+	if replicas >= 3 {
+		derived = 2
+	}
+	config := maps.Clone(declared)
+	config["write_consistency_factor"] = cmp.Or(chosen, derived)
+	return config
 }
 
 // aliasFacts are all that the decision about an alias depends on.

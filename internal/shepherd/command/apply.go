@@ -95,6 +95,7 @@ type applyOptions struct {
 	timeout     time.Duration
 	recreate    []string
 	peerTimeout time.Duration
+	consistency int
 }
 
 func (o *applyOptions) addFlags(f *flags) {
@@ -102,14 +103,20 @@ func (o *applyOptions) addFlags(f *flags) {
 	f.duration(&o.timeout, "timeout", 10*time.Minute, "how long a change waits until no replica is optimizing")
 	f.StringSliceVar(&o.recreate, "recreate-alias", nil, "declared alias to create although it has existed and is gone")
 	f.peerTimeout(&o.peerTimeout)
+	f.writeConsistencyFactor(&o.consistency)
+}
+
+func (f *flags) writeConsistencyFactor(to *int) {
+	f.IntVar(to, "write-consistency-factor", 0, "that of a new collection that declares none; 0: 2 if it declares three or more replicas, and 1 if fewer")
 }
 
 func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err error) {
 	changes := 0
-	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, PeerTimeout: o.peerTimeout, Report: func(text string) {
+	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, PeerTimeout: o.peerTimeout, WriteConsistencyFactor: o.consistency}
+	a.Report = func(text string) {
 		changes++
 		_ = s.printf("%s\n", text)
-	}}
+	}
 	if a.File, err = o.declarations(s); err != nil {
 		return err
 	}

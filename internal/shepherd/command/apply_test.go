@@ -94,3 +94,29 @@ func TestApplySaysThatAFactorHasMadeNoReplicas(t *testing.T) {
 	assert.Contains(t, out, "6 replicas cannot acknowledge a write")
 	assert.NotContains(t, out, "fewer than")
 }
+
+func TestADeclarationGetsItsWriteConsistencyFactorAtCreation(t *testing.T) {
+	t.Parallel()
+	defaults := []string{"QDRANT__STORAGE__COLLECTION__REPLICATION_FACTOR=3", "QDRANT__STORAGE__COLLECTION__WRITE_CONSISTENCY_FACTOR=2"}
+	cluster := qdrantprocess.Start(t, 1, qdrantprocess.Options{Single: true, Env: defaults})
+	d := declaring{busytest.Server{URL: cluster.Servers[0].URL()}, cluster}
+	declare := func(name, fields string) string {
+		return "collections: {" + name + ": {config: {vectors: {}, " + fields + "}}}"
+	}
+	for _, c := range []struct{ name, fields, flag, want string }{
+		{"inherits", "", "0", "2"},
+		{"one", "replication_factor: 1", "0", "1"},
+		{"two", "replication_factor: 2", "0", "1"},
+		{"three", "replication_factor: 3", "0", "2"},
+		{"its-own", "replication_factor: 3, write_consistency_factor: 1", "2", "1"},
+		{"two-of-the-values", "replication_factor: 2", "2", "2"},
+		{"one-of-the-values", "replication_factor: 3", "1", "1"},
+	} {
+		d.run(t, 0, declare(c.name, c.fields), "apply", "--write-consistency-factor", c.flag)
+		assert.Contains(t, d.Call(t, "GET", "/collections/"+c.name, ""), `"write_consistency_factor":`+c.want, c.name)
+	}
+
+	d.run(t, 0, declare("one-of-the-values", "replication_factor: 3"), "apply", "--plan")
+	d.run(t, 0, declare("two", "replication_factor: 3"), "apply")
+	assert.Contains(t, d.Call(t, "GET", "/collections/two", ""), `"replication_factor":3,"write_consistency_factor":1`)
+}

@@ -25,6 +25,7 @@ type applicationFlags struct {
 	fileFlags
 	applyEvery, expireEvery time.Duration
 	tokenReplicas           int
+	consistency             int
 }
 
 func (o *applicationFlags) addFlags(f *flags) {
@@ -32,6 +33,7 @@ func (o *applicationFlags) addFlags(f *flags) {
 	f.duration(&o.applyEvery, "apply-every", 30*time.Second, "interval at which the declared collections, aliases and tokens are reconciled")
 	f.duration(&o.expireEvery, "expire-every", time.Hour, "interval at which expired points are deleted")
 	f.IntVar(&o.tokenReplicas, "token-replicas", 1, "replication factor of the collection with the ids of the tokens")
+	f.writeConsistencyFactor(&o.consistency)
 }
 
 // applications is what these features share.
@@ -94,7 +96,7 @@ func (a applications) every(interval time.Duration, name, reason string, unused 
 func (a applications) collections() periodic.Service {
 	return a.every(a.applyEvery, "collections", "Collections", a.declared.Collections.Empty() && a.declared.Aliases.Empty(), &collections.Applier{
 		File: a.declared, Peers: a.whole, Store: a.client, Paired: a.role != "", PeerTimeout: a.settings.PeerTimeout,
-		Report: func(text string) { a.service.Log.Info(text, logfield.In(text)) },
+		WriteConsistencyFactor: a.consistency, Report: func(text string) { a.service.Log.Info(text, logfield.In(text)) },
 	})
 }
 
