@@ -15,13 +15,15 @@ import (
 type statusOptions struct {
 	observeFlags
 	outputFlags
-	snapshotObject string
+	snapshotObject     string
+	defaultConsistency int
 }
 
 func (o *statusOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags, &o.outputFlags)
 	o.addLease(f)
 	f.volumeSnapshotObject(&o.snapshotObject)
+	f.IntVar(&o.defaultConsistency, "default-write-consistency", 1, "write consistency factor that the servers give new collections")
 }
 
 func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -36,6 +38,7 @@ func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
 	decision, at := decide.Published(seen.snapshot, seen.state, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, decision)
 	status.DecidedAt = at
+	status.Notes = append(status.Notes, decide.WritesNeedingOnePeer(seen.state, o.defaultConsistency)...)
 	status.VolumeSnapshots = o.volumeSnapshotStatus(ctx, s, seen.client)
 	return o.show(s, status)
 }

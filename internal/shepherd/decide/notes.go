@@ -59,6 +59,7 @@ const (
 	NoRoomForSpare         = "NoRoomForSpare"
 	SparesOutgrown         = "SparesOutgrown"
 	WritesNeedAllReplicas  = "WritesNeedAllReplicas"
+	WritesNeedOnePeer      = "WritesNeedOnePeer"
 	ShardKeyNotPromoted    = "ShardKeyNotPromoted"
 	ShardKeyHasFewReplicas = "ShardKeyHasFewReplicas"
 )
