@@ -1,5 +1,5 @@
 # Hardened production, for new installations: TLS, a proxy as the only way in, an internal load balancer, volume snapshots,
-# a shipped audit log, and three replicas of which each write needs two. Use it on top of values-prod.yaml:
+# a shipped audit log, and a quick reaction to dead nodes. Use it on top of values-prod.yaml:
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-hardened.yaml
 # values-recommended.yaml includes it. docs/configuration.md says which parts an existing release can adopt.
 # Requirements:

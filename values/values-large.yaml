@@ -10,7 +10,7 @@ resources:
   limits: {memory: 48Gi}
 
 collection:
-  replicationFactor: 2
+  replicationFactor: 2 # a write needs only one, so a partition can lose it; with --copies 3 it needs two
   shardNumber: 24
   payloadMemory: cold
   vectorsMemory: cold

@@ -4,7 +4,7 @@
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-low-latency.yaml
 # Check your recall with `vector verify`; docs/performance.md has the figures. It applies to new collections.
 collection:
-  # Each of three peers has every shard, and asks no other peer. That takes half as much memory and disk again as two.
+  # Each of three peers has every shard, and asks no other peer.
   replicationFactor: 3
   # The server drops cold vectors from the page cache after each merge, so the next searches would read from the disk.
   vectorsMemory: cached

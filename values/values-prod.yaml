@@ -1,5 +1,5 @@
 # Production: three peers on three hosts. The cluster survives the loss of any one of them.
-# For a new installation, take values-recommended.yaml instead: it adds TLS, the proxy, a third replica and faster searches.
+# For a new installation, take values-recommended.yaml instead: it adds TLS, the proxy and faster searches.
 # With the Secret qdrant-keys, and an image in shepherd.image.repository:
 #   helm install q charts/qdrant -f values/values-prod.yaml
 # Backups are off until you configure a bucket: see docs/operations/backup.md.
@@ -24,10 +24,11 @@ shepherd: {enabled: true}
 guard: {enabled: true}
 
 collection:
-  # Each shard is on two of the three peers, so any one peer can be lost.
-  replicationFactor: 2
+  # Each shard is on all three peers, and a write needs two of them. writeConsistencyFactor stays unset, so that it falls
+  # to 1 if your values lower this: two of two replicas would refuse writes in every restart.
+  replicationFactor: 3
   # The fewest shards that spread evenly over three peers. Each further shard is another graph for every search to walk.
-  # The number cannot change later. Give a collection whose data needs more than six pods a shard_number of its own.
+  # The number cannot change later. Give a collection whose data needs more than nine pods a shard_number of its own.
   shardNumber: 3
   # Memory-map the vectors of new collections. Qdrant 1.15 deprecated the threshold that did this by segment size.
   vectorsMemory: cold

@@ -126,10 +126,10 @@ cluster:
 # changed.
 # @former: vectorsOnDisk, payloadOnDisk
 collection:
-  # -- Replicas of each shard. null: 2 with three pods or more, otherwise 1. With 1, the shards of a pod are unavailable
+  # -- Replicas of each shard. null: 3 with three pods or more, otherwise 1. With 1, the shards of a pod are unavailable
   # while it is down, unless a planned restart has made temporary replicas.
   # @type: integer|null
-  # @default: 2 when replicas >= 3, else 1
+  # @default: 3 when replicas >= 3, else 1
   # @min: 1
   replicationFactor: null
   # -- The fewest replicas of each shard, for applications that ask for fewer. Shepherd creates the missing ones, also
@@ -139,17 +139,19 @@ collection:
   minReplicationFactor: null
   # -- Shepherd adds replicas to a collection, also an existing one, whose writes would need all its replicas and so fail
   # in every restart. It adds them where they fit, up to `replicationFactor`. See docs/operations/scale.md.
-  spareReplicas: false
+  # @type: boolean|null
+  # @default: true when writeConsistencyFactor is null and replicationFactor >= 3
+  spareReplicas: null
   # -- Collections that get no spare replicas. Those that they have stay until you set `rebalance.dropSurplus`.
   # @type: []string
   # @pattern: ^[^,]+$
   spareReplicasExcept: []
   # -- Replicas that must acknowledge a write before the client gets a success response. A higher number is safer, but
-  # writes fail sooner when peers are down.
+  # writes fail sooner when peers are down. null: 2 with a `replicationFactor` of 3 or more, otherwise 1.
   # With 1, a peer that is cut off and not yet fenced can acknowledge writes, and these writes are lost when it
   # reconnects. With 2 of 3 replicas that is rare, but still possible (docs/limits.md).
   # @type: integer|null
-  # @default: the server's 1
+  # @default: 2 when replicationFactor >= 3, else 1
   # @min: 1
   writeConsistencyFactor: null
   # -- Shards of a new collection. The number cannot change later. More shards spread over more peers, and each costs

@@ -10,7 +10,7 @@
 //	}
 //
 //	db, err := vector.Connect(ctx, vector.Config{Target: "dns:///q-qdrant-clients:6334", APIKey: key})
-//	articles, err := vector.Open[Article](ctx, db, "articles", vector.Shards(6), vector.ReplicationFactor(2))
+//	articles, err := vector.Open[Article](ctx, db, "articles", vector.Shards(6), vector.ReplicationFactor(3))
 //	err = articles.Upsert(ctx, article)
 //	stats, err := articles.Load(ctx, manyArticles, vector.LoadOptions{})
 //	hits, err := articles.Search(ctx, vector.Nearest(query),

@@ -94,8 +94,8 @@ func Shards(n int) Setting {
 	})
 }
 
-// ReplicationFactor sets the number of replicas of each shard. With 2 or more, requests still succeed when one peer
-// fails.
+// ReplicationFactor sets the number of replicas of each shard. Searches succeed while one of them is left, and writes
+// while as many are left as the WriteConsistencyFactor, whose default is the server's.
 func ReplicationFactor(n int) Setting {
 	return positive("replication factor", n, func(s *settings, n uint32) { s.create.ReplicationFactor = &n })
 }

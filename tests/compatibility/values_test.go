@@ -42,19 +42,48 @@ func TestValuesFiles(t *testing.T) {
 			}
 			fresh := chart.Render(t, profile, chart.Below(below))
 
-			stored := *chart.Loaded(t)
-			stored.Values = chart.Values(t, string(read(t, record, "defaults.yaml")))
-			config := helmvalues.Merge(chart.Values(t, below), chart.Values(t, profile))
-			values, err := chartutil.ToRenderValues(&stored, config, chartutil.ReleaseOptions{Name: chart.Release, Namespace: chart.Namespace, IsUpgrade: true}, chartutil.DefaultCapabilities)
-			require.NoError(t, err, file)
-			files, err := engine.Render(&stored, values)
-			require.NoError(t, err, file)
+			files := renderReused(t, record, file, below, profile)
 			var reused appsv1.StatefulSet
 			require.NoError(t, yaml.UnmarshalStrict([]byte(files["qdrant/templates/statefulset.yaml"]), &reused))
 			want := fresh.StatefulSet(t, chart.Fullname).Spec
 			assert.Equal(t, want.Template.ObjectMeta, reused.Spec.Template.ObjectMeta, "%s: the checksum of the settings", file)
 			assert.Equal(t, want.Template.Spec.SecurityContext, reused.Spec.Template.Spec.SecurityContext, "%s: nulls stay", file)
 			assert.Equal(t, want.VolumeClaimTemplates, reused.Spec.VolumeClaimTemplates, file)
+		}
+	})
+}
+
+// renderReused renders values files over the defaults of a release, as `helm upgrade --reuse-values` does.
+func renderReused(t *testing.T, record, name string, layers ...string) map[string]string {
+	t.Helper()
+	stored := *chart.Loaded(t)
+	stored.Values = chart.Values(t, string(read(t, record, "defaults.yaml")))
+	config := map[string]any{}
+	for _, layer := range layers {
+		config = helmvalues.Merge(config, chart.Values(t, layer))
+	}
+	options := chartutil.ReleaseOptions{Name: chart.Release, Namespace: chart.Namespace, IsUpgrade: true}
+	values, err := chartutil.ToRenderValues(&stored, config, options, chartutil.DefaultCapabilities)
+	require.NoError(t, err, name)
+	files, err := engine.Render(&stored, values)
+	require.NoError(t, err, name)
+	return files
+}
+
+// Two acknowledgements of two replicas would refuse writes in every restart, and spare replicas would reach existing collections.
+func TestStoredProductionKeepsItsFactors(t *testing.T) {
+	t.Parallel()
+	eachRelease(t, func(t *testing.T, record string) {
+		production := string(read(t, record, "values/values-prod.yaml"))
+		for own, factor := range map[string]string{"": "2", "collection: {replicationFactor: 1}": "1"} {
+			withTodaysDefaults, err := chart.Files(t, own, chart.Below(production), chart.Published())
+			require.NoError(t, err)
+			for _, files := range []map[string]string{withTodaysDefaults, renderReused(t, record, own, production, shepherdImage, own)} {
+				all := chart.Join(files)
+				assert.Contains(t, all, " replication_factor: "+factor+"\n")
+				assert.NotContains(t, all, " write_consistency_factor: ")
+				assert.NotContains(t, all, "SHEPHERD_SPARE_REPLICAS_UP_TO")
+			}
 		}
 	})
 }

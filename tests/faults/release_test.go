@@ -52,6 +52,8 @@ type setup struct {
 	peers int
 	// values go over those of the default installation.
 	values string
+	// production takes values-prod.yaml instead, which has no TLS.
+	production bool
 	// plain runs Qdrant with its own settings, and without shepherd.
 	plain bool
 	// withoutTend leaves its start to the test.
@@ -76,7 +78,11 @@ func startRelease(t testing.TB, s setup) *release {
 	t.Helper()
 	requireNamespaces(t)
 	r := &release{setup: s, t: t, network: newNetwork(t), certificates: t.TempDir()}
-	r.objects = chart.Render(t, s.values, chart.DefaultInstallation(), chart.Below(smallInstallation), chart.Into(shepherdtest.Namespace))
+	profiles := chart.DefaultInstallation()
+	if s.production {
+		profiles = chart.Scenario("values-prod.yaml")
+	}
+	r.objects = chart.Render(t, s.values, profiles, chart.Below(smallInstallation), chart.Into(shepherdtest.Namespace))
 	trust, err := profile.WriteCertificate(r.certificates, "*."+shepherdtest.Domain)
 	require.NoError(t, err)
 	r.http = ledger.Pool(trust)
@@ -102,7 +108,7 @@ func startRelease(t testing.TB, s setup) *release {
 }
 
 func (r *release) scheme() string {
-	if r.plain {
+	if r.plain || r.production {
 		return "http"
 	}
 	return "https"
@@ -137,6 +143,7 @@ func (r *release) dial(ctx context.Context, network, address string) (net.Conn, 
 var tendSettings = []string{
 	"SHEPHERD_SCHEME", "SHEPHERD_INTERVAL", "SHEPHERD_CONFIRM", "SHEPHERD_QUOTAS", "SHEPHERD_STRATEGY",
 	"SHEPHERD_COMPARE_REQUESTS_PER_MINUTE", "SHEPHERD_REPAIR_TRANSFERS", "SHEPHERD_MIN_REPLICATION_FACTOR", "SHEPHERD_SPARE_REPLICAS_UP_TO",
+	"SHEPHERD_DEFAULT_WRITE_CONSISTENCY",
 }
 
 func (r *release) startTend() {

@@ -55,16 +55,19 @@ func BenchmarkCapacity(b *testing.B) {
 	}
 	for _, pods := range []int{4, 6, 10} {
 		c.place(pods)
-		require.Len(b, c.settled().Collections[0].Shards[0].Replicas, pods)
+		require.Len(b, c.settled().Collections[0].Shards[0].Replicas, 3)
 		b.Logf("production, %d pods: %.2f, %.0f CPU ms a write", pods, c.rate(pods, c.urls(pods)...)/three, c.writeCost(pods))
 	}
+	for _, pods := range []int{10, 3} {
+		b.Logf("production, %d pods, through the proxy: %.2f", pods, c.rateThroughProxy(pods)/three)
+	}
 
-	c.harden()
-	c.place(3)
-	three = c.rate(3, c.urls(3)...)
-	b.Logf("hardened, 3 pods: %.1f searches a second", three)
-	for _, pods := range []int{3, 10} {
-		b.Logf("hardened, %d pods, through the proxy: %.2f", pods, c.rateThroughProxy(pods)/three)
+	// Only a collection with a write consistency factor of 1 gets search replicas.
+	c.send(http.MethodPatch, c.servers[0].URL()+"/collections/c?timeout=120", `{"params": {"write_consistency_factor": 1}}`)
+	for _, pods := range []int{4, 6, 10} {
+		c.place(pods)
+		require.Len(b, c.settled().Collections[0].Shards[0].Replicas, pods)
+		b.Logf("search replicas, %d pods: %.2f, %.0f CPU ms a write", pods, c.rate(pods, c.urls(pods)...)/three, c.writeCost(pods))
 	}
 }
 
@@ -75,16 +78,11 @@ func BenchmarkShards(b *testing.B) {
 	for _, shards := range []int{3, 1} {
 		b.Run(fmt.Sprint(shards), func(b *testing.B) {
 			c := startCapacity(b, shards, "values-prod.yaml", "values-low-latency.yaml")
-			c.harden()
 			for _, pods := range []int{3, 10} {
 				b.Logf("%d shards, %d pods: %.1f searches a second", shards, pods, c.rateThroughProxy(pods))
 			}
 		})
 	}
-}
-
-func (c *capacity) harden() {
-	c.send(http.MethodPatch, c.servers[0].URL()+"/collections/c?timeout=120", `{"params": {"replication_factor": 3, "write_consistency_factor": 2}}`)
 }
 
 func (c *capacity) rateThroughProxy(pods int) float64 {

@@ -91,8 +91,8 @@ var settings = []setting{
 	{"storage.hnsw_index.max_indexing_threads", `hnsw: {maxIndexingThreads: 8}`, number("8")},
 	{"storage.hnsw_index.on_disk", `hnsw: {memory: cold}`, true},
 	{"storage.hnsw_index.memory", `hnsw: {memory: pinned}`, "pinned"},
-	{"storage.collection.replication_factor", `collection: {replicationFactor: 3}`, number("3")},
-	{"storage.collection.write_consistency_factor", `collection: {writeConsistencyFactor: 2}`, number("2")},
+	{"storage.collection.replication_factor", `collection: {replicationFactor: 2}`, number("2")},
+	{"storage.collection.write_consistency_factor", `collection: {writeConsistencyFactor: 3}`, number("3")},
 	{"storage.collection.shard_number", `collection: {shardNumber: 12}`, number("12")},
 	{"storage.collection.shard_number_per_node", `collection: {shardNumberPerNode: 2}`, number("2")},
 	{"storage.collection.vectors.on_disk", `collection: {vectorsMemory: cached}`, false},
@@ -182,7 +182,7 @@ func TestNullLeavesTheServersDefault(t *testing.T) {
 		"storage.performance.update_rate_limit", "storage.performance.search_timeout_sec",
 		"storage.performance.incoming_shard_transfers_limit", "storage.performance.outgoing_shard_transfers_limit",
 		"storage.optimizers.max_optimization_threads", "storage.optimizers.max_segment_size_kb", "storage.optimizers.prevent_unoptimized",
-		"storage.collection.write_consistency_factor", "storage.collection.shard_number", "storage.collection.shard_number_per_node",
+		"storage.collection.shard_number", "storage.collection.shard_number_per_node",
 		"storage.collection.vectors", "storage.collection.quantization", "storage.collection.strict_mode",
 		"storage.performance.io_uring", "storage.update_queue_size", "storage.quotas", "storage.hnsw_index.memory",
 	} {
@@ -229,23 +229,6 @@ func TestQuotas(t *testing.T) {
 			told = variable.Value
 		}
 		assert.Equal(t, c.tend, told)
-	})
-}
-
-func TestReplicationFactor(t *testing.T) {
-	t.Parallel()
-	each(t, map[string]struct{ values, want string }{
-		"nobody, for a while":   {`replicas: 0`, "2"},
-		"one peer":              {`replicas: 1`, "1"},
-		"two peers":             {`replicas: 2`, "1"},
-		"three peers":           {`replicas: 3`, "2"},
-		"seven peers":           {`replicas: 7`, "2"},
-		"as the value says":     {`{replicas: 3, collection: {replicationFactor: 1}}`, "1"},
-		"as many as peers":      {`{replicas: 2, collection: {replicationFactor: 2}}`, "2"},
-		"null is the default's": {`{replicas: 3, collection: {replicationFactor: null}}`, "2"},
-	}, func(t *testing.T, c struct{ values, want string }) {
-		got, _ := chart.At(chart.Render(t, c.values).Config(t), "storage.collection.replication_factor")
-		assert.Equal(t, number(c.want), got)
 	})
 }
 

@@ -58,8 +58,9 @@ func TestWarningsOfTheNotesAboutDeclarations(t *testing.T) {
 	config := func(fields string) string { return "collections: {c: {config: {" + fields + "}}}\n" }
 	each(t, map[string]struct{ values, want string }{
 		"more replicas than peers": {config("replication_factor: 5"), "c.config.replication_factor: 5 replicas need as many peers, and the release has 3"},
-		"a high consistency":       {config("write_consistency_factor: 3"), "3 replicas cannot acknowledge a write when the replication factor is 2"},
+		"a high consistency":       {config("write_consistency_factor: 4"), "4 replicas cannot acknowledge a write when the replication factor is 3"},
 		"an inherited consistency": {config("replication_factor: 1") + "collection: {replicationFactor: 3, writeConsistencyFactor: 2}", "2 replicas cannot"},
+		"a derived consistency":    {config("replication_factor: 1"), ""},
 		"all replicas":             {config("replication_factor: 3, write_consistency_factor: 3"), "needs all 3 replicas"},
 		"no type":                  {config("quantization_config: {scalar: {}}"), "scalar.type: is missing"},
 		"a boolean":                {"collections: {no: {}}", "collections.false: YAML may have read"},

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
@@ -22,7 +23,7 @@ func TestNotes(t *testing.T) {
 		not     []string
 	}{
 		"what was installed": {
-			want: []string{"Qdrant " + images.Version() + " as release q in namespace qdrant-test", "3 peers", "2 copies of each shard"},
+			want: []string{"Qdrant " + serverversion.Newest + " as release q in namespace qdrant-test", "3 peers", "3 copies of each shard, and a write needs 2."},
 		},
 		"how to reach it": {
 			want: []string{"q-qdrant.qdrant-test.svc.cluster.local", "dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334",

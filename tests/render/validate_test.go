@@ -53,7 +53,7 @@ var mistakes = map[string]refusal{
 		want: []string{"persistence.data.labels: the label app ", "persistence.snapshots.labels: the label app "}},
 	"servers that are no cluster":   {values: `cluster: {enabled: false}`, want: []string{"cluster.enabled: ", "set replicas=1, or install a new release"}},
 	"more copies than peers":        {values: `{replicas: 2, collection: {replicationFactor: 3}}`, want: []string{"collection.replicationFactor: ", "set replicas=3 or collection.replicationFactor=2"}},
-	"more acknowledgements":         {values: `collection: {writeConsistencyFactor: 3}`, want: []string{"collection.writeConsistencyFactor: ", "set it to 2 or less"}},
+	"more acknowledgements":         {values: `collection: {writeConsistencyFactor: 4}`, want: []string{"collection.writeConsistencyFactor: ", "set it to 3 or less"}},
 	"shards in two ways":            {values: `collection: {shardNumber: 12, shardNumberPerNode: 2}`, want: []string{"collection.shardNumber: ", "set one of them to null"}},
 	"limits of a mode that is off":  {values: `strictMode: {maxQueryLimit: 10}`, want: []string{"strictMode.maxQueryLimit: ", "set strictMode.enabled=true"}},
 	"claims deleted by a scale-in":  {values: `persistence: {retentionPolicy: {whenScaled: Delete}}`, want: []string{"persistence.retentionPolicy.whenScaled: ", "set it to Retain"}},

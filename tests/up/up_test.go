@@ -319,7 +319,7 @@ func TestUpWithRealServers(t *testing.T) {
 		for _, held := range replicasOf(t, 3) {
 			sum += held
 		}
-		assert.Equal(t, 6, sum, "three shards, two replicas each")
+		assert.Equal(t, 9, sum, "three shards, three replicas each")
 	})
 	step("a_deleted_pod_is_a_server_that_restarts", func(t *testing.T) {
 		before, err := w.rest(t, 1).Cluster(t.Context())

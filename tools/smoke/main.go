@@ -182,23 +182,23 @@ func (s smoke) describeServer(ctx context.Context, client *clusterapi.Client) (i
 	return len(cluster.Peers), nil
 }
 
-// load makes the collection, with two replicas of each shard where there are
+// load makes the collection, with the factors of the production profile where there are
 // peers enough to lose one, and fills it. The words are too few for a graph.
 func (s smoke) load(ctx context.Context, client *qdrant.Client, words wordvectors.Set, peers int) error {
-	shards, replicas := uint32(1), uint32(1)
+	collection := workload.Collection{Name: s.collection, Dim: wordvectors.Dim, Shards: 1, Replicas: 1, WriteConsistency: 1}
 	if peers >= 3 {
-		shards, replicas = uint32(peers), 2
+		collection.Shards, collection.Replicas, collection.WriteConsistency = uint32(peers), 3, 2
 	}
 	if err := workload.Drop(ctx, client, s.collection); err != nil {
 		return err
 	}
-	if err := workload.Create(ctx, client, workload.Collection{Name: s.collection, Dim: wordvectors.Dim, Shards: shards, Replicas: replicas}); err != nil {
+	if err := workload.Create(ctx, client, collection); err != nil {
 		return err
 	}
 	if err := workload.CreatePayloadIndexes(ctx, client, s.collection); err != nil {
 		return err
 	}
-	s.say("collection", "%s: %s, %s each", s.collection, count(shards, "shard"), count(replicas, "replica"))
+	s.say("collection", "%s: %s, %s each", s.collection, count(collection.Shards, "shard"), count(collection.Replicas, "replica"))
 	loaded, err := workload.Load(ctx, client, s.collection, words)
 	if err != nil {
 		return err

@@ -54,7 +54,7 @@ func TestSmoke(t *testing.T) {
 		require.Equal(t, 0, run(t.Context(), args, &out, &errors), errors.String())
 		t.Log("\n" + out.String())
 		assert.Contains(t, out.String(), "a cluster of 3 peers")
-		assert.Contains(t, out.String(), "3 shards, 2 replicas each")
+		assert.Contains(t, out.String(), "3 shards, 3 replicas each")
 		assert.Contains(t, out.String(), "2000 English words")
 		assert.Regexp(t, `(?s)nearest to.*of 5000 synthetic vectors`, out.String(), "the neighbours come before the graph")
 		assert.Contains(t, out.String(), "every answer was right")

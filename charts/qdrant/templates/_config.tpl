@@ -15,15 +15,35 @@
 {{ and (eq .Values.tls.mode "strict") .Values.tls.p2p | ternary "https" "http" }}
 {{- end }}
 
-{{/* Copies of each shard in a new collection. With two copies on three peers, any one peer can be lost. */}}
+{{/* Replicas of each shard in a new collection. With three, a write can need two of them while any one peer is away. */}}
 {{- define "qdrant.replicationFactor" -}}
 {{- if kindIs "invalid" .Values.collection.replicationFactor }}
 {{- /* A release that is scaled to 0 keeps its factor for when it is scaled up again. */}}
 {{- $peers := include "qdrant.peers" . | int }}
-{{- or (ge $peers 3) (eq $peers 0) | ternary 2 1 }}
+{{- or (ge $peers 3) (eq $peers 0) | ternary 3 1 }}
 {{- else }}
 {{- int .Values.collection.replicationFactor }}
 {{- end }}
+{{- end }}
+
+{{/*
+Replicas that must acknowledge a write to a new collection. With 1, a peer that is cut off acknowledges writes alone. But
+two of two replicas would refuse writes in every restart, so the default follows the replication factor.
+*/}}
+{{- define "qdrant.writeConsistencyFactor" -}}
+{{- .Values.collection.writeConsistencyFactor | default (ge (include "qdrant.replicationFactor" . | int) 3 | ternary 2 1) | int }}
+{{- end }}
+
+{{/* Not empty if the chart, and not a value, makes a write need two replicas. */}}
+{{- define "qdrant.derivesTwoAcknowledgements" -}}
+{{- if and (not .Values.collection.writeConsistencyFactor) (eq (include "qdrant.writeConsistencyFactor" .) "2") }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if tend adds spare replicas. A collection that asks for fewer replicas inherits the derived factor too. */}}
+{{- define "qdrant.spareReplicas" -}}
+{{- $chosen := .Values.collection.spareReplicas }}
+{{- $wanted := kindIs "invalid" $chosen | ternary (include "qdrant.derivesTwoAcknowledgements" .) $chosen }}
+{{- if and .Values.shepherd.enabled $wanted }}true{{ end }}
 {{- end }}
 
 {{/*
@@ -167,7 +187,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "storage.hnsw_index.on_disk" (eq $v.hnsw.memory "cold"))
   (list "storage.hnsw_index.memory" (eq $v.hnsw.memory "pinned" | ternary "pinned" nil))
   (list "storage.collection.replication_factor" (include "qdrant.replicationFactor" . | int))
-  (list "storage.collection.write_consistency_factor" $v.collection.writeConsistencyFactor)
+  (list "storage.collection.write_consistency_factor" (include "qdrant.derivesTwoAcknowledgements" . | empty | ternary $v.collection.writeConsistencyFactor 2))
   (list "storage.collection.shard_number" $v.collection.shardNumber)
   (list "storage.collection.shard_number_per_node" $v.collection.shardNumberPerNode)
   (list "storage.collection.vectors.on_disk" (kindIs "invalid" $v.collection.vectorsMemory | ternary nil (eq (toString $v.collection.vectorsMemory) "cold")))

@@ -69,7 +69,10 @@ others. Each template prints one line for each warning.
 {{- end -}}
 {{- end }}
 
-{{/* The rules of collection.replicationFactor and collection.writeConsistencyFactor, which are also the defaults. */}}
+{{/*
+The rules of collection.replicationFactor and collection.writeConsistencyFactor, which are also the defaults. If neither the
+declaration nor the values have a write consistency factor, shepherd chooses one that fits.
+*/}}
 {{- define "qdrant.declarations.factors" -}}
 {{- $peers := include "qdrant.peers" .root | int -}}
 {{- $factor := .config.replication_factor | default (include "qdrant.replicationFactor" .root) | int -}}

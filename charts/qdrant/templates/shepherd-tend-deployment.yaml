@@ -54,7 +54,13 @@ spec:
             {{- with .Values.collection.minReplicationFactor }}
             - {name: SHEPHERD_MIN_REPLICATION_FACTOR, value: {{ int . | quote }}}
             {{- end }}
-            {{- if .Values.collection.spareReplicas }}
+            {{- if gt (include "qdrant.writeConsistencyFactor" . | int) 1 }}
+            - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: {{ include "qdrant.writeConsistencyFactor" . | quote }}}
+            {{- end }}
+            {{- with .Values.collection.writeConsistencyFactor }}
+            - {name: SHEPHERD_WRITE_CONSISTENCY_FACTOR, value: {{ int . | quote }}}
+            {{- end }}
+            {{- if include "qdrant.spareReplicas" . }}
             - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: {{ include "qdrant.replicationFactor" . | quote }}}
             {{- with .Values.collection.spareReplicasExcept }}
             - {name: SHEPHERD_SPARE_REPLICAS_EXCEPT, value: {{ join "," . | quote }}}
@@ -67,7 +73,7 @@ spec:
             - {name: SHEPHERD_SEARCH_REPLICAS_EXCEPT, value: {{ join "," . | quote }}}
             {{- end }}
             {{- end }}
-            {{- if or $searchReplicas .Values.collection.spareReplicas }}
+            {{- if or $searchReplicas (include "qdrant.spareReplicas" .) }}
             {{- with (.Values.resources.limits).memory | default (.Values.resources.requests).memory }}
             - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: {{ quote . }}}
             {{- end }}

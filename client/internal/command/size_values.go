@@ -19,7 +19,7 @@ resources:
   limits: {memory: %dGi}
 
 collection:
-  replicationFactor: %d
+  replicationFactor: %s
   shardNumber: %d
   payloadMemory: cold
   vectorsMemory: %s
@@ -50,10 +50,14 @@ func writeValues(out io.Writer, c sizing.Collection, p sized, flags string) erro
 	if quantization := quantizationValues[p.Quantization]; quantization != "" {
 		vectors = "cold\n  # Run `vector tune --save` after the load: searches may need to rescore with the vectors on disk.\n  quantization: " + quantization
 	}
+	copies := fmt.Sprint(c.Copies)
+	if c.Copies == 2 {
+		copies += " # a write needs only one, so a partition can lose it; with --copies 3 it needs two"
+	}
 	_, err := fmt.Fprintf(out, valuesFormat,
 		count(int64(c.Points)), c.Dimensions, size(p.Memory), size(p.Disk), flags,
 		p.Peers, autoscaling, p.PeerMemory, p.PeerMemory,
-		c.Copies, p.Shards, vectors, c.M, indexingThreshold(p.Shards), p.PeerDisk, p.PeerSnapshots)
+		copies, p.Shards, vectors, c.M, indexingThreshold(p.Shards), p.PeerDisk, p.PeerSnapshots)
 	return err
 }
 

@@ -39,7 +39,7 @@ var standardProfiles = []string{"prod", "hardened", "low-latency"}
 var installations = []installation{
 	{name: baseline, peers: 3, replicas: 1},
 	{name: "development", peers: 1, replicas: 1, profiles: []string{"dev"}},
-	{name: production, peers: 3, replicas: 2, profiles: []string{"prod"}},
+	{name: production, peers: 3, replicas: 3, profiles: []string{"prod"}},
 	{name: "low-latency", peers: 3, replicas: 3, profiles: []string{"prod", "low-latency"}},
 	{name: standard, peers: 3, replicas: 3, profiles: standardProfiles},
 	{name: oneShard, peers: 3, replicas: 3, profiles: standardProfiles, set: "collection.shardNumber=1"},
