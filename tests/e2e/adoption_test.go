@@ -30,7 +30,7 @@ func TestAdoption(t *testing.T) {
 		d.WaitReady(t, 3)
 		d.awaitOneCluster(t, 3)
 	})
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 	before := d.claims(t)
 
 	// As the official chart has it by default: snapshots on an emptyDir. The claim templates are then the same, and the StatefulSet
@@ -83,7 +83,7 @@ func TestOnePodIsAdopted(t *testing.T) {
 	d.keys["api-key"] = ""
 	d.Install(t, "tests/e2e/testdata/official", release.Values{YAML: []string{"replicaCount: 1"}})
 	d.WaitReady(t, 1)
-	x := d.beginLedger(t, 1)
+	x := d.beginLedgerOf(t, 1, 1)
 
 	values := []string{d.clients(t), image(tagOf(images.QdrantTested)), `
 replicas: 1

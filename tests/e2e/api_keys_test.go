@@ -60,7 +60,7 @@ func TestKeyRotation(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
 	d := installShepherd(t, c)
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 	old, fresh := d.keys["api-key"], randomKey(t)
 	tend, err := d.tend(t.Context())
 	require.NoError(t, err)

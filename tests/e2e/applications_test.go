@@ -82,7 +82,7 @@ func TestApplications(t *testing.T) {
 	t.Run("rights", rights)
 
 	t.Run("a_key_rotation", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedgerOf(t, 2, 1)
 		use := func() {
 			key, err := token("support")
 			require.NoError(t, err)

@@ -37,12 +37,12 @@ func TestBackups(t *testing.T) {
 	drill.createStoreSecret(t, "verify", verifier.Text)
 	prefix := d.namespace + "/q-qdrant"
 	backups := minio.Catalog(t, objectstore.Bucket, prefix)
-	l, server := d.fillLibrary(t), d.showcase(t)
+	l, server := d.fillLibraryOf(t, 2, 1), d.showcase(t)
 	allCollections := fmt.Sprintf("%d collections", len(l.collections)+3) // with those of the showcase and the ledger
 	server.CreateTuned(t, 2)
 	server.CreateKeyed(t)
 	tuned, keyed := server.Read(t, "live"), server.Read(t, "keyed")
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 
 	step(t, "a backup whose Job and tend are killed, while pods are added, replaced and drained", func() {
 		rate := byRun("256Ki", "1Mi") // the backup must last until the disruptions

@@ -17,6 +17,9 @@ func TestCore(t *testing.T) {
 	d.longestOutage = 18 * time.Second
 	require.NoError(t, c.HideZone(t.Context(), d.namespace, d.Pods(t)[0].Name)) // and its node is asked
 
+	d.createWithDefaults(t, "defaults", profileReplicas, profileConsistency)
+	dropCollection(t, d.connect(t, d.keys["api-key"]), "defaults")
+
 	t.Run("vector_workload", func(t *testing.T) { testVectors(t, d) })
 	t.Run("high_availability", func(t *testing.T) { d.testHighAvailability(t, zones, setting) })
 	t.Run("PodDisruptionBudget", d.testPodDisruptionBudget)

@@ -28,7 +28,7 @@ func TestHelm4(t *testing.T) {
 	three, four := d.Using(t, release.Helm3), d.Using(t, release.Helm4)
 
 	// An idle server never reaches the targets, and there are no more than three: whatever figures there are, the autoscaler rests.
-	const on = "replicas: 2\nautoscaling: {enabled: true, minReplicas: 2, maxReplicas: 3}"
+	const on = "replicas: 2\ncollection: {replicationFactor: 2}\nautoscaling: {enabled: true, minReplicas: 2, maxReplicas: 3}"
 	step(t, "Helm 3 installs two", func() {
 		three.Install(t, release.Chart, d.values(t, on))
 		d.WaitReady(t, 2)
@@ -46,7 +46,7 @@ func TestHelm4(t *testing.T) {
 		d.requireOwners(t, []string{autoscaler + " Update scale"}, "spec", "replicas")
 	})
 
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 	step(t, "Helm 4 upgrades what Helm 3 made as Helm 3 would", func() {
 		require.Equal(t, []int32{3}, d.replicasDuring(t, func() {
 			four.Upgrade(t, release.Chart, d.values(t, on, "service: {annotations: {example.org/helm: four}}"))

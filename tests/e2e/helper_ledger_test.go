@@ -15,8 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -34,13 +36,16 @@ type disruption struct {
 	tolerated int
 }
 
-// beginLedger creates a collection with so many copies of each shard and starts to write and read it, without pause, until judged.
-func (d *deployment) beginLedger(t *testing.T, factor int) *disruption {
+// The factors that values-prod.yaml gives new collections. TestCore reads them back.
+const profileReplicas, profileConsistency = 3, 2
+
+// beginLedger creates a collection with the profile's factors and starts to write and read it, without pause, until judged.
+func (d *deployment) beginLedger(t *testing.T) *disruption {
 	t.Helper()
-	return d.beginLedgerOf(t, factor, 1)
+	return d.beginLedgerOf(t, profileReplicas, profileConsistency)
 }
 
-// beginLedgerOf is beginLedger with so many copies that must have a write before it is acknowledged.
+// beginLedgerOf is beginLedger with so many replicas of each shard, of which so many must acknowledge a write.
 func (d *deployment) beginLedgerOf(t *testing.T, factor, consistency int) *disruption {
 	t.Helper()
 	name := d.createLedgerCollection(t, factor, consistency)
@@ -139,6 +144,34 @@ func createCollection(t *testing.T, db *client.Client, request *client.CreateCol
 		there, err := db.CollectionExists(t.Context(), request.GetCollectionName())
 		return err == nil && there
 	}, timeouts.ClusterFormed, time.Second)
+}
+
+// createWithDefaults creates a collection for a ledger that leaves both factors to the release, and requires that it gets these.
+func (d *deployment) createWithDefaults(t *testing.T, name string, factor, consistency int) {
+	t.Helper()
+	request := ledgerCollection(name, ledgerShards(factor), factor, consistency)
+	request.ReplicationFactor, request.WriteConsistencyFactor = nil, nil
+	createCollection(t, d.connect(t, d.keys["api-key"]), request)
+	d.awaitFactors(t, name, factor, consistency)
+	d.awaitActive(t, name, factor)
+}
+
+// awaitFactors reads each peer's own state, because each fills in its own defaults.
+func (d *deployment) awaitFactors(t *testing.T, name string, factor, consistency int) {
+	t.Helper()
+	what := fmt.Sprintf("the factors %d and %d of %s", factor, consistency, name)
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.Balanced, what, func(ctx context.Context) error {
+		return d.eachPeer(ctx, func(_ string, peer *clusterapi.Client) error {
+			state, err := peer.State(ctx)
+			if err != nil {
+				return err
+			}
+			if c := decide.CollectionsOf(state)[name]; c.ReplicationFactor != factor || c.WriteConsistencyFactor != consistency {
+				return fmt.Errorf("it has %d and %d", c.ReplicationFactor, c.WriteConsistencyFactor)
+			}
+			return nil
+		})
+	}))
 }
 
 // dropCollection deletes a collection, also in a cluster that is still recovering from a disruption.

@@ -25,21 +25,28 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// library is what lies in a release beside the ledger's own collection: real vectors in collections of different shard counts,
-// two copies of each shard.
+// library is what lies in a release beside the ledger's own collection: real vectors in collections of different shard counts.
 type library struct {
 	d           *deployment
 	collections map[string]wordvectors.Set
+	// factor and consistency are also those of the ledgers of its scenes.
+	factor, consistency int
 }
 
-// fillLibrary writes the vectors.
+// fillLibrary writes the vectors, with the profile's factors.
 func (d *deployment) fillLibrary(t *testing.T) *library {
+	t.Helper()
+	return d.fillLibraryOf(t, profileReplicas, profileConsistency)
+}
+
+// fillLibraryOf is fillLibrary with so many replicas of each shard, of which so many must acknowledge a write.
+func (d *deployment) fillLibraryOf(t *testing.T, factor, consistency int) *library {
 	t.Helper()
 	shardCounts := byRun([]uint32{1, 3}, []uint32{1, 4, 6})
 	words, err := wordvectors.Load(t.Context(), byRun(10_000, 100_000))
 	require.NoError(t, err)
 	db := d.connect(t, d.keys["api-key"])
-	l := &library{d: d, collections: map[string]wordvectors.Set{}}
+	l := &library{d: d, collections: map[string]wordvectors.Set{}, factor: factor, consistency: consistency}
 	rest := words.Base
 	for i, shards := range shardCounts {
 		count := rest.Len() / (len(shardCounts) - i)
@@ -48,7 +55,8 @@ func (d *deployment) fillLibrary(t *testing.T) *library {
 		name := fmt.Sprintf("words-%d", shards)
 		// What is moved counts here, not how it is searched. The ledger is what keeps optimizers busy.
 		require.NoError(t, workload.Create(t.Context(), db, workload.Collection{
-			Name: name, Dim: wordvectors.Dim, Shards: shards, Replicas: 2, M: 8, EFConstruct: 32, IndexingThresholdKB: 60_000,
+			Name: name, Dim: wordvectors.Dim, Shards: shards, Replicas: uint32(factor), WriteConsistency: uint32(consistency),
+			M: 8, EFConstruct: 32, IndexingThresholdKB: 60_000,
 		}))
 		_, err := workload.Load(t.Context(), db, name, share)
 		require.NoError(t, err)
@@ -58,12 +66,12 @@ func (d *deployment) fillLibrary(t *testing.T) *library {
 	return l
 }
 
-// requireWhole waits until both copies of each shard are Active, and counts.
+// requireWhole waits until all replicas of each shard are Active, and counts.
 func (l *library) requireWhole(t *testing.T) {
 	t.Helper()
 	db := l.d.connect(t, l.d.keys["api-key"])
 	for name, words := range l.collections {
-		l.d.awaitActive(t, name, 2)
+		l.d.awaitActive(t, name, l.factor)
 		require.NoError(t, workload.RequireCount(t.Context(), db, name, nil, words.Len()))
 	}
 }
@@ -175,10 +183,10 @@ type scene struct {
 	moved   float64
 }
 
-// beginScene starts a ledger of two copies.
+// beginScene starts a ledger with the library's factors.
 func (l *library) beginScene(t *testing.T) *scene {
 	t.Helper()
-	return l.beginSceneWith(t, l.d.beginLedger(t, 2))
+	return l.beginSceneWith(t, l.d.beginLedgerOf(t, l.factor, l.consistency))
 }
 
 // beginSceneWith waits until all is whole with the ledger too, and remembers how much has been moved so far.
@@ -225,60 +233,6 @@ func (s *scene) requireNothingLost(t *testing.T, size int) {
 		moved -= s.moved
 	}
 	t.Logf("SCENE %s: %.0f s, %.1f MB moved by tend", t.Name(), took.Seconds(), moved/1e6)
-}
-
-// awaitBalanced waits until each of size peers holds as many replicas as any other, or one less, in each collection and in all
-// together; a replica counts where its own peer has it Active, and two copies of a shard on one peer can't be.
-func (d *deployment) awaitBalanced(t *testing.T, size int) {
-	t.Helper()
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.Balanced, fmt.Sprintf("even shares of %d peers", size), func(ctx context.Context) error {
-		all := map[string]int{}
-		each := map[string]map[string]int{}
-		err := d.eachPeer(ctx, func(pod string, peer *clusterapi.Client) error {
-			names, err := peer.Collections(ctx)
-			if err != nil {
-				return err
-			}
-			all[pod] += 0
-			for _, name := range names {
-				view, err := peer.CollectionCluster(ctx, name)
-				if err != nil {
-					return err
-				}
-				if len(view.Transfers) > 0 {
-					return fmt.Errorf("%s has transfers under way", name)
-				}
-				if each[name] == nil {
-					each[name] = map[string]int{}
-				}
-				each[name][pod] += 0
-				for _, replica := range view.Replicas {
-					if replica.Local && replica.State == clusterapi.Active {
-						all[pod]++
-						each[name][pod]++
-					}
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		if len(all) != size || len(each) == 0 {
-			return fmt.Errorf("%d pods, %d collections", len(all), len(each))
-		}
-		each["all collections"] = all
-		for name, counts := range each {
-			least, most := 1<<30, 0
-			for _, count := range counts {
-				least, most = min(least, count), max(most, count)
-			}
-			if most-least > 1 {
-				return fmt.Errorf("%s: %v", name, counts)
-			}
-		}
-		return nil
-	}))
 }
 
 // scale sets the number of pods as `kubectl scale` does.

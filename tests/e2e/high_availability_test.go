@@ -25,7 +25,7 @@ import (
 // retries, and no acknowledged write may be lost.
 func (d *deployment) testHighAvailability(t *testing.T, values ...string) {
 	t.Run("rolling_restart", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		away := d.watchAway(t)
 		d.roll(t, values...)
 		away.requireOneByOne(t, 3)
@@ -35,7 +35,7 @@ func (d *deployment) testHighAvailability(t *testing.T, values ...string) {
 }
 
 func (d *deployment) testKilledServer(t *testing.T) {
-	x := d.beginLedger(t, 2)
+	x := d.beginLedger(t)
 	pod := d.Pods(t)[0]
 	step(t, "SIGKILL to the server of "+pod.Name, func() { d.killServer(t, pod) })
 	x.requireNothingLost(t, 3)
@@ -45,7 +45,7 @@ func (d *deployment) testKilledServer(t *testing.T) {
 // for 50 seconds, and the server needs 13 seconds for each shard to give up the lost replica. The ledger tries for 30 seconds.
 const toleratedWithoutNode = 10
 
-// TestDisruptions: Given three peers with two copies of each shard, and writers and readers that never pause; When pods and nodes go
+// TestDisruptions: Given three peers with three replicas of each shard, and writers and readers that never pause; When pods and nodes go
 // in each of the ways in which they do; Then no acknowledged write is lost, and no request fails once it is tried again.
 func TestDisruptions(t *testing.T) {
 	c := requireCluster(t)
@@ -53,7 +53,7 @@ func TestDisruptions(t *testing.T) {
 
 	// A changed setting replaces every pod, one at a time, and each one stops by itself before the next goes.
 	t.Run("rolling_restart", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		stops := d.watchStops(t)
 		step(t, "helm upgrade with another setting", func() {
 			d.Upgrade(t, release.Chart, d.values(t, "performance: {maxSearchThreads: 2}"))
@@ -77,7 +77,7 @@ func TestDisruptions(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: nodes can be stopped only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		x.tolerated = toleratedWithoutNode
 		node := d.Pods(t)[1].Spec.NodeName
 		step(t, "power off "+node, func() { require.NoError(t, c.StopNode(t.Context(), node)) })
@@ -91,7 +91,7 @@ func TestDisruptions(t *testing.T) {
 // losePods deletes a pod, and kills the server of another one. No acknowledged write may be lost by either.
 func (d *deployment) losePods(t *testing.T) {
 	t.Run("pod_delete", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		pod := d.Pods(t)[1]
 		step(t, "delete "+pod.Name, func() { d.replace(t, pod) })
 		x.requireNothingLost(t, 3)

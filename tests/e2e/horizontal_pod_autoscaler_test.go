@@ -38,11 +38,11 @@ autoscaling:
   behavior: {scaleUp: {stabilizationWindowSeconds: 0}, scaleDown: {selectPolicy: Disabled}}`, target)
 	requireImages(t, d.cluster, images.MetricsServer)
 	d.fillBurnCollection(t)
-	request := ledger.Collection("quiet", ledgerShards(2), 2, 1)
+	request := ledger.Collection("quiet", ledgerShards(profileReplicas), profileReplicas, profileConsistency)
 	request.OptimizersConfig = nil // the ledger alone must stay below the CPU target
 	createCollection(t, d.connect(t, d.keys["api-key"]), request)
-	d.awaitActive(t, "quiet", 2)
-	x := d.beginLedgerIn(t, ledger.Config{Collection: "quiet", Rate: quietRate}, 2)
+	d.awaitActive(t, "quiet", profileReplicas)
+	x := d.beginLedgerIn(t, ledger.Config{Collection: "quiet", Rate: quietRate}, profileReplicas)
 	installMetricsServer(t, d.cluster)
 
 	step(t, "without searches, three pods stay three", func() {
@@ -205,7 +205,7 @@ resources: {requests: {cpu: 800m, memory: 400Mi}}
 	d := installShepherd(t, c, on)
 	installMetricsServer(t, c)
 	step(t, "asleep and back", func() {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedgerOf(t, 2, 1)
 		x.Stop()
 		require.NoError(t, d.scale(t.Context(), 0))
 		d.awaitPods(t, 0, timeouts.Rollout)
@@ -260,6 +260,8 @@ func (d *deployment) fillBurnCollection(t *testing.T) {
 		VectorsConfig:     client.NewVectorsConfig(&client.VectorParams{Size: burnDim, Distance: client.Distance_Dot}),
 		ShardNumber:       client.PtrOf(uint32(6)),
 		ReplicationFactor: client.PtrOf(uint32(1)),
+		// With that of the profile, it would get spare replicas.
+		WriteConsistencyFactor: client.PtrOf(uint32(1)),
 	})
 	for batch := range 40 {
 		points := make([]*client.PointStruct, 250)

@@ -90,7 +90,8 @@ func testSettings(t *testing.T, d *deployment) {
 		assert.Equal(t, 8, config.HNSW.MaxIndexingThreads, "hnsw.maxIndexingThreads")
 		assert.Equal(t, new(9000), config.Optimizers.IndexingThreshold, "optimizers.indexingThresholdKb")
 		assert.Equal(t, new(4), config.Optimizers.MaxOptimizationThreads, "optimizers.maxOptimizationThreads")
-		assert.Equal(t, 2, config.Params.ReplicationFactor, "collection.replicationFactor")
+		assert.Equal(t, profileReplicas, config.Params.ReplicationFactor, "collection.replicationFactor")
+		assert.Equal(t, profileConsistency, config.Params.WriteConsistencyFactor, "collection.writeConsistencyFactor")
 		assert.Equal(t, 3, config.Params.ShardNumber, "collection.shardNumber")
 		assert.JSONEq(t, `{"size":8,"distance":"Cosine","on_disk":true}`, string(config.Params.Vectors), "collection.vectorsMemory")
 

@@ -27,7 +27,7 @@ func TestInterruptions(t *testing.T) {
 		t.Skip("SKIP: processes can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 	}
 	d := installShepherd(t, c)
-	l := d.fillLibrary(t)
+	l := d.fillLibraryOf(t, 2, 1)
 
 	// As when two nodes shut down and the hook does not work: the pods are not deleted, and only the signal comes.
 	t.Run("two_servers_get_SIGTERM_at_once", func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestInterruptions(t *testing.T) {
 	// Some network plugins forget the policies of a pod as soon as it is being deleted.
 	t.Run("5_to_4_and_nobody_reaches_the_pod_that_leaves", func(t *testing.T) {
 		s := l.beginScene(t)
-		single := d.beginLedger(t, 1)
+		single := d.beginLedgerOf(t, 1, 1)
 		s.tolerated, single.tolerated = 1<<30, 1<<30 // what counts here is what was acknowledged
 		d.awaitBalanced(t, 5)
 		leaving := d.Pods(t)[4]

@@ -11,14 +11,14 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestLifecycle: Given three peers under shepherd with two copies of each shard; When pods are lost, the cluster grows and shrinks, and a
+// TestLifecycle: Given three peers under shepherd with three replicas of each shard; When pods are lost, the cluster grows and shrinks, and a
 // volume is lost; Then no acknowledged write is lost. It is the short form of the suites scaling and losses, for every supported version.
 func TestLifecycle(t *testing.T) {
 	t.Parallel()
 	d := installShepherd(t, requireCluster(t))
 	d.losePods(t)
 	t.Run("3_to_5_to_3", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		step(t, "3 to 5", func() {
 			d.Upgrade(t, release.Chart, d.values(t, "replicas: 5"))
 			d.WaitReady(t, 5)
@@ -33,7 +33,7 @@ func TestLifecycle(t *testing.T) {
 		x.requireNothingLost(t, 3)
 	})
 	t.Run("lost_volume_healed", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedger(t)
 		pod := d.Pods(t)[2]
 		before := d.peerIDs(t)
 		step(t, "the volume of "+pod.Name+" is lost, and the pod waits", func() {

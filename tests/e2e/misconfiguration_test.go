@@ -23,7 +23,7 @@ func TestShepherdBadDays(t *testing.T) {
 	c := requireCluster(t)
 	d := installShepherd(t, c)
 	expectDenials(d.namespace)
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 
 	t.Run("no_permission", func(t *testing.T) {
 		bindings := c.RbacV1().RoleBindings(d.namespace)

@@ -31,7 +31,7 @@ func TestReplace(t *testing.T) {
 	driver := requireCSI(t, c)
 	values := []string{smallLogs, "recovery: {deleteClaims: true}", "persistence: {data: {size: 3Gi}}"}
 	d := installShepherd(t, c, values...)
-	l := d.fillLibrary(t)
+	l := d.fillLibraryOf(t, 2, 1)
 
 	step(t, "the class cannot expand, and the upgrade says so", func() {
 		require.Error(t, d.UpgradeE(t, release.Chart, d.values(t, append(values, "persistence: {data: {size: 4Gi}}")...)))
@@ -101,7 +101,7 @@ func TestLostNodes(t *testing.T) {
 		t.Skip("SKIP: nodes can be powered off only where they are this machine's containers; unset E2E_KUBECONFIG")
 	}
 	d := installShepherd(t, c, "recovery: {deleteClaims: true, replaceLostNodes: true, lostNodeAfter: "+lostNodeAfter.String()+"}")
-	l := d.fillLibrary(t)
+	l := d.fillLibraryOf(t, 2, 1)
 	shepherd, err := d.tend(t.Context())
 	require.NoError(t, err)
 	// Kubernetes would move tend to another node after five minutes.
@@ -114,7 +114,7 @@ func TestLostNodes(t *testing.T) {
 	}
 	before, members := d.claimUIDs(t), d.members(t)
 
-	written := d.beginLedger(t, 2)
+	written := d.beginLedgerOf(t, 2, 1)
 	written.Stop()
 	t.Run("two_nodes", func(t *testing.T) {
 		for _, pod := range pods {

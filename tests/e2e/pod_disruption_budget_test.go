@@ -17,7 +17,7 @@ import (
 // testPodDisruptionBudget drains a node. As long as its pod is away, the PodDisruptionBudget refuses the eviction of another one.
 func (d *deployment) testPodDisruptionBudget(t *testing.T) {
 	c := d.cluster
-	x := d.beginLedger(t, 2)
+	x := d.beginLedger(t)
 	pods := d.Pods(t)
 	node := pods[2].Spec.NodeName
 	// The controller counts a pod some time after it has become ready.

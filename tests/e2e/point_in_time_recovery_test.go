@@ -48,7 +48,7 @@ func TestRecoveryToATime(t *testing.T) {
 	step(t, "the port of the WAL", func() { d.requireWALIsClosed(t) })
 
 	d.createSealed(t)
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 	backUp := func(flags string) string {
 		x.requireWrites(t, "before a backup")
 		return d.shell(t, "", "kubectl shepherd backup --fallback-every=0 "+flags)
@@ -94,7 +94,7 @@ func TestRecoveryToATime(t *testing.T) {
 		}
 	})
 
-	target.Install(t, release.Chart, target.values(t, store, "replicas: 2"))
+	target.Install(t, release.Chart, target.values(t, store, "{replicas: 2, collection: {replicationFactor: 2}}"))
 	target.WaitReady(t, 2)
 	restore := "kubectl shepherd restore --replication-factor 2 --prefix " + prefix
 	step(t, "a restore to the time before, into two peers", func() {

@@ -15,12 +15,13 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 )
 
-// TestPreviousRelease: Given the production profile of the last recorded release, with its own chart and shepherd, and a ledger; When it
-// is upgraded with --reuse-values; Then no acknowledged write is lost.
-func TestPreviousRelease(t *testing.T) {
+// installPreviousProduction installs the production profile of the last recorded release, with its own chart and shepherd.
+func installPreviousProduction(t *testing.T) *deployment {
+	t.Helper()
 	c := requireCluster(t)
 	requireImages(t, c, images.Shepherd)
 	tree, tag := buildLastRelease(t, c)
@@ -31,7 +32,14 @@ func TestPreviousRelease(t *testing.T) {
 	d.Install(t, tree+"/charts/qdrant", values)
 	d.WaitReady(t, 3)
 	d.awaitOneCluster(t, 3)
-	x, before := d.beginLedger(t, 2), uids(d.Pods(t))
+	return d
+}
+
+// TestPreviousRelease: Given the production profile of the last recorded release, and a ledger; When it is upgraded with
+// --reuse-values; Then no acknowledged write is lost, and new collections still have the factors of that release.
+func TestPreviousRelease(t *testing.T) {
+	d := installPreviousProduction(t)
+	x, before := d.beginLedgerOf(t, 2, 1), uids(d.Pods(t))
 
 	d.Upgrade(t, release.Chart, release.Values{Args: []string{"--reuse-values"}, YAML: []string{presentShepherd}})
 	d.WaitReady(t, 3)
@@ -41,6 +49,35 @@ func TestPreviousRelease(t *testing.T) {
 	x.requireWrites(t, "after")
 	x.awaitWhole(t, 3)
 	x.judge(t)
+	d.createWithDefaults(t, "later", 2, 1)
+}
+
+// TestPreviousProductionProfile: Given the production profile of the last recorded release, and a ledger in a collection with its
+// defaults; When it is upgraded with today's profile; Then no request fails after its retries, and no write is lost. New collections
+// get today's factors, and the earlier ones keep theirs, also on a peer that joins.
+func TestPreviousProductionProfile(t *testing.T) {
+	d := installPreviousProduction(t)
+	d.createWithDefaults(t, "earlier", 2, 1)
+	d.createWithDefaults(t, "ledger", 2, 1)
+	x := d.beginLedgerIn(t, ledger.Config{Collection: "ledger"}, 2)
+
+	d.roll(t)
+	x.requireNothingLost(t, 3)
+
+	step(t, "only new collections have today's factors", func() {
+		d.createWithDefaults(t, "later", profileReplicas, profileConsistency)
+		d.awaitFactors(t, "earlier", 2, 1)
+		d.awaitStatusText(t, "one peer alone can acknowledge a write to earlier,")
+	})
+	// It may replay the creation with its own defaults, and then takes over the leader's state.
+	step(t, "a peer joins", func() {
+		d.Upgrade(t, release.Chart, d.values(t, "replicas: 4"))
+		d.WaitReady(t, 4)
+		d.awaitOneCluster(t, 4)
+		d.awaitFactors(t, "earlier", 2, 1)
+		d.awaitBalanced(t, 4)
+		d.awaitActive(t, "earlier", 2)
+	})
 }
 
 // TestPreviousDefaultInstallation: Given the default installation of the last recorded release, and a ledger that writes through its proxy;

@@ -80,7 +80,7 @@ func TestProxy(t *testing.T) {
 		assert.Equal(t, codes.PermissionDenied.String(), status.Code(err).String(), "of the proxy: %v", err)
 	})
 	t.Run("pods_that_are_replaced", func(t *testing.T) {
-		x := d.beginLedger(t, 2)
+		x := d.beginLedgerOf(t, 2, 1)
 		step(t, "a pod of the proxy is deleted", func() {
 			pod := p.pods(t)[0]
 			require.NoError(t, c.CoreV1().Pods(d.namespace).Delete(t.Context(), pod.Name, metav1.DeleteOptions{}))

@@ -26,7 +26,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// TestShepherdRollouts: Given three peers under shepherd, two copies of each shard, a library of vectors and a ledger; When pods are replaced,
+// TestShepherdRollouts: Given three peers under shepherd, three replicas of each shard, a library of vectors and a ledger; When pods are replaced,
 // taken away or cut off in every way that Kubernetes knows; Then they go one at a time, each when its shards are whole elsewhere, and
 // nothing that was acknowledged is lost.
 func TestShepherdRollouts(t *testing.T) {
@@ -66,7 +66,7 @@ func TestShepherdRollouts(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: a server can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 		}
-		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2, 1))
+		s := l.beginSceneWith(t, d.beginSlowLedger(t, profileReplicas, profileConsistency))
 		s.tolerated = math.MaxInt // two peers of three are away for a moment
 		d.restartDuringAStuckUpgrade(t)
 		s.requireNothingLost(t, 3)
@@ -74,7 +74,7 @@ func TestShepherdRollouts(t *testing.T) {
 
 	// Pod 0 can't come back, and pod 2 is deleted: Kubernetes lets it go, the stop gate does not.
 	t.Run("held_back_while_another_pod_is_away", func(t *testing.T) {
-		s := l.beginSceneWith(t, d.beginSlowLedger(t, 2, 1))
+		s := l.beginSceneWith(t, d.beginSlowLedger(t, profileReplicas, profileConsistency))
 		away, next := d.Pods(t)[0], d.Pods(t)[2]
 		step(t, away.Name+" can't come back", func() { d.keepAway(t, away) })
 		step(t, next.Name+" is deleted, and it is held", func() {
@@ -170,7 +170,7 @@ func TestShepherdRollouts(t *testing.T) {
 			t.Skip("SKIP: nodes can be cut off only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}
 		// Two of three copies can't be on the side that is cut off. TestPartitions has one acknowledgement.
-		s := l.beginSceneWith(t, d.beginLedgerOf(t, 3, 2))
+		s := l.beginScene(t)
 		node := d.Pods(t)[1].Spec.NodeName
 		step(t, node+" is cut off from the other workers", func() {
 			restore, err := c.CutOff(t.Context(), node)

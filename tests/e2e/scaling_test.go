@@ -68,7 +68,7 @@ func TestShepherdScaling(t *testing.T) {
 	// One copy of each shard: whatever the leaving peer holds is the only one.
 	t.Run("4_to_3_by_shepherd_scale_with_single_copies", func(t *testing.T) {
 		s := l.beginScene(t)
-		single := d.beginLedger(t, 1)
+		single := d.beginLedgerOf(t, 1, 1)
 		step(t, "a request that is cancelled half-way", func() {
 			d.shepherdScale(t, "3", "--no-wait")
 			d.awaitMoving(t, 0, 1, 2)
@@ -104,7 +104,7 @@ func TestShepherdScaling(t *testing.T) {
 		} {
 			err := shrink()
 			require.Error(t, err)
-			assert.ErrorContains(t, err, "cannot hold the 2 copies")
+			assert.ErrorContains(t, err, "cannot hold the 3 copies")
 			assert.ErrorContains(t, err, "guard")
 		}
 		step(t, "and without the guard nothing is lost either", func() {

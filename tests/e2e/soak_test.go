@@ -56,7 +56,7 @@ func TestSoak(t *testing.T) {
 	seed, minutes := number(soakSeed, uint64(time.Now().UnixNano()%1_000_000)), number(soakMinutes, 10)
 	t.Logf("SOAK seed %d, %d minutes; again: make soak SEED=%d MINUTES=%d", seed, minutes, seed, minutes)
 	d := installShepherd(t, c)
-	s := &soak{deployment: d, library: d.fillLibrary(t), random: rand.New(rand.NewPCG(seed, 0)), size: 3, counts: map[string]int{}}
+	s := &soak{deployment: d, library: d.fillLibraryOf(t, 2, 1), random: rand.New(rand.NewPCG(seed, 0)), size: 3, counts: map[string]int{}}
 	t.Cleanup(func() {
 		for _, name := range slices.Sorted(maps.Keys(s.counts)) {
 			t.Logf("SOAK %4d  %s", s.counts[name], name)

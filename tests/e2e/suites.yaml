@@ -125,7 +125,7 @@ suites:
       - "q-qdrant-keys: get secrets"
   - name: upgrades
     subject: the chart and the server from one version to the next, and back
-    tests: [TestPreviousRelease, TestPreviousDefaultInstallation, TestUpgrades]
+    tests: [TestPreviousRelease, TestPreviousProductionProfile, TestPreviousDefaultInstallation, TestUpgrades]
     needs: [nginx, qdrant-previous]
     uses: []
   - name: traffic

@@ -13,7 +13,7 @@ func TestTemporaryReplicas(t *testing.T) {
 	const values = "{rollout: {temporaryReplicas: {maxWait: 10m}}, rebalance: {dropSurplus: true}}"
 	d := installShepherd(t, requireCluster(t), smallLogs, values)
 	d.sendLargeUpdates(t)
-	x := d.beginLedger(t, 1)
+	x := d.beginLedgerOf(t, 1, 1)
 	d.roll(t, smallLogs, values, "performance: {maxSearchThreads: 2}")
 	for _, pod := range d.Pods(t) {
 		d.awaitEvent(t, "TemporaryReplicas", pod.Name+" stop: each of its shards has another replica")

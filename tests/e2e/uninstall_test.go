@@ -37,7 +37,7 @@ func TestShepherdEndings(t *testing.T) {
 	d.Test(t)
 	// An uninstall deletes the chart's policies before the pods have stopped, and under this one they could ask nobody any more: docs/operations/uninstall.md.
 	require.NoError(t, c.NetworkingV1().NetworkPolicies(d.namespace).Delete(t.Context(), "platform", metav1.DeleteOptions{}))
-	x := d.beginLedger(t, 2)
+	x := d.beginLedgerOf(t, 2, 1)
 	x.Stop()
 
 	step(t, "replicas: 0", func() {
@@ -94,7 +94,7 @@ func TestUninstall(t *testing.T) {
 	words, err := wordvectors.Frequent(1000)
 	require.NoError(t, err)
 	db := d.connect(t, d.keys["api-key"])
-	require.NoError(t, workload.Create(t.Context(), db, workload.Words(name, 3, 2)))
+	require.NoError(t, workload.Create(t.Context(), db, workload.Words(name, 3, profileReplicas)))
 	_, err = workload.Load(t.Context(), db, name, words.Base)
 	require.NoError(t, err)
 	before, peers := d.claims(t), d.peerIDs(t)

@@ -67,7 +67,7 @@ func TestUpgrades(t *testing.T) {
 		d.WaitReady(t, 3)
 		d.awaitOneCluster(t, 3)
 	})
-	l := d.fillLibrary(t)
+	l := d.fillLibraryOf(t, 2, 1)
 
 	t.Run("the_chart_turned_back_half_way", func(t *testing.T) {
 		s := l.beginScene(t)

@@ -131,7 +131,7 @@ func TestShepherdLosses(t *testing.T) {
 		// The pod stops gracefully, so temporary replicas would save its shards.
 		d.roll(t, "{recovery: {replaceLostVolumes: true}, rollout: {temporaryReplicas: {enabled: false}}}")
 		s := l.beginScene(t)
-		single := d.beginLedger(t, 1)
+		single := d.beginLedgerOf(t, 1, 1)
 		single.Stop()
 		pod := d.Fullname() + "-2"
 		lost := d.shardsOf(t, single.collection, pod)
@@ -161,10 +161,13 @@ func TestShepherdLosses(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	// The last scene: the shards of the library whose two copies were both on the lost volumes are gone.
+	// The last scene: the shard whose two replicas were both on the lost volumes is gone.
 	t.Run("two_of_three_volumes_are_lost", func(t *testing.T) {
-		everywhere := d.beginLedgerOf(t, 3, 1)
+		everywhere := d.beginLedger(t)
 		everywhere.Stop()
+		createCollection(t, d.connect(t, d.keys["api-key"]), ledgerCollection("pairs", 3, 2, 1))
+		d.awaitActive(t, "pairs", 2)
+		d.awaitBalanced(t, 3)
 		survivor := d.Fullname() + "-0"
 		step(t, "nothing can be decided, and nothing is done", func() {
 			for _, pod := range []string{d.Fullname() + "-1", d.Fullname() + "-2"} {
@@ -181,11 +184,10 @@ func TestShepherdLosses(t *testing.T) {
 			t.Logf("shepherd recover-majority %s:\n%s", survivor, stdout)
 			d.WaitReady(t, 3)
 			d.awaitOneCluster(t, 3)
-			for name := range l.collections {
-				d.awaitActive(t, name, 2)
-			}
+			d.awaitActive(t, "pairs", 2)
+			l.requireWhole(t)
 		})
-		d.awaitActive(t, everywhere.collection, 3)
+		d.awaitActive(t, everywhere.collection, profileReplicas)
 		assert.Empty(t, everywhere.Judge(t.Context(), d.peers(t)).Lost, "nothing of the survivor is lost")
 		require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, "the decision is forgotten", func(ctx context.Context) error {
 			claim, err := d.claim(ctx, 0)

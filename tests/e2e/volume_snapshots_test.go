@@ -60,8 +60,8 @@ func TestVolumes(t *testing.T) {
 	upgrade := func(more ...string) error {
 		return d.UpgradeE(t, release.Chart, d.values(t, append(source, more...)...))
 	}
-	l := d.fillLibrary(t)
-	x := d.beginLedger(t, 2)
+	l := d.fillLibraryOf(t, 2, 1)
+	x := d.beginLedgerOf(t, 2, 1)
 	page := runbook(t, "snapshots.md")
 
 	var set volumesnapshot.Set
@@ -82,7 +82,7 @@ func TestVolumes(t *testing.T) {
 		verdict := x.JudgeRestored(t.Context(), target.peers(t), set.Started, set.Ended)
 		verdict.RequireNoLostWrites(t)
 		assert.Empty(t, verdict.Unsettled, "the replicas are equal also in the writes that were under way")
-		(&library{d: target, collections: l.collections}).requireWhole(t)
+		(&library{d: target, collections: l.collections, factor: l.factor}).requireWhole(t)
 	}
 
 	t.Run("a_copy_beside_its_source", func(t *testing.T) {
@@ -175,7 +175,7 @@ func TestVolumes(t *testing.T) {
 		require.NoError(t, c.WaitPodsGone(t.Context(), d.namespace, d.Selector(), timeouts.Rollout))
 	}
 	t.Run("released_volumes_are_attached_again", func(t *testing.T) {
-		last := d.beginLedger(t, 2)
+		last := d.beginLedgerOf(t, 2, 1)
 		last.Stop()
 		volumes := d.shell(t, "", "kubectl get pvc -o jsonpath='{.items[*].spec.volumeName}'")
 		reclaim := func(policy string) {

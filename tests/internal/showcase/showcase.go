@@ -62,7 +62,8 @@ var keys = []string{`7`, `"7"`, `"big one"`}
 // CreateKeyed creates the collection "keyed" with 60 points for each shard key. It needs two peers.
 func (s Server) CreateKeyed(t *testing.T) {
 	t.Helper()
-	s.Call(t, "PUT", "/collections/keyed?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom", "shard_number": 1, "replication_factor": 2}`)
+	s.Call(t, "PUT", "/collections/keyed?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom", "shard_number": 1,
+		"replication_factor": 2, "write_consistency_factor": 1}`)
 	for _, key := range []string{keys[0], `"deleted"`, keys[1], keys[2] + `, "shards_number": 2`} {
 		s.Call(t, "PUT", "/collections/keyed/shards?timeout=120", `{"shard_key": `+key+`}`)
 	}
