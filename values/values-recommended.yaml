@@ -34,10 +34,10 @@ shepherd: {enabled: true}
 guard: {enabled: true}
 
 collection:
-  # Each of three peers has every shard, and asks no other peer. That takes half as much memory and disk again as two.
+  # Each of three peers has every shard, and asks no other peer.
   replicationFactor: 3
   # The fewest shards that spread evenly over three peers. Each further shard is another graph for every search to walk.
-  # The number cannot change later. Give a collection whose data needs more than six pods a shard_number of its own.
+  # The number cannot change later. Give a collection whose data needs more than nine pods a shard_number of its own.
   shardNumber: 3
   # The server drops cold vectors from the page cache after each merge, so the next searches would read from the disk.
   vectorsMemory: cached

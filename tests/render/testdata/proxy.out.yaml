@@ -1,7 +1,7 @@
 ---
 # templates/NOTES.txt
 Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 2 copies of each shard.
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
   in the cluster   q-qdrant-proxy.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
@@ -19,6 +19,7 @@ Clients that can connect (networkPolicy.clients)
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
@@ -71,7 +72,8 @@ data:
       metrics_port: 6336
     storage:
       collection:
-        replication_factor: 2
+        replication_factor: 3
+        write_consistency_factor: 2
       hnsw_index:
         ef_construct: 100
         full_scan_threshold_kb: 10000
@@ -893,7 +895,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 4aef554cd4cf48940acdd1222fa4c8f6fb4a13393a4b1cf4808b9cd6efa05483
+        checksum/config: d3131ee047af029536ad45c3821b8b4c1031383c122a5a07830e9970349bc797
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

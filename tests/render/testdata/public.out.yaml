@@ -1,7 +1,7 @@
 ---
 # templates/NOTES.txt
 Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 2 copies of each shard.
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
@@ -32,6 +32,7 @@ WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts wit
 
 Protections that are off
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
@@ -84,7 +85,8 @@ data:
       metrics_port: 6336
     storage:
       collection:
-        replication_factor: 2
+        replication_factor: 3
+        write_consistency_factor: 2
       hnsw_index:
         ef_construct: 100
         full_scan_threshold_kb: 10000
@@ -502,7 +504,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: e03624e576dcc8f6a464ed59699c4338e3693a6c1771e51a703d14a91c07fc7d
+        checksum/config: de9f274a6ed21520ac407703a921b9aae359fecf66c4560e28cfa0a5ff29cac9
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

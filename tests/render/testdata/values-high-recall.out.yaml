@@ -1,7 +1,7 @@
 ---
 # templates/NOTES.txt
 Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 2 copies of each shard.
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
@@ -21,6 +21,7 @@ Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
@@ -73,9 +74,10 @@ data:
       metrics_port: 6336
     storage:
       collection:
-        replication_factor: 2
+        replication_factor: 3
         vectors:
           on_disk: false
+        write_consistency_factor: 2
       hnsw_index:
         ef_construct: 1024
         full_scan_threshold_kb: 10000
@@ -330,7 +332,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 470a17838c3a49735766abb6c78cfc9b69fc1a6f19476efcecdcce961515f9af
+        checksum/config: 54e94e0224fbd4d370ef91063c9ccfe76ca96266ea8f0c73f264ab4ecc75d5c8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -1,7 +1,7 @@
 ---
 # templates/NOTES.txt
 Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 2 copies of each shard.
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
@@ -19,6 +19,7 @@ Protections that are off
   - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
   - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
   - audit log (audit.enabled)
@@ -76,9 +77,10 @@ data:
             always_ram: true
             quantile: 0.99
             type: int8
-        replication_factor: 2
+        replication_factor: 3
         vectors:
           on_disk: true
+        write_consistency_factor: 2
       hnsw_index:
         ef_construct: 100
         full_scan_threshold_kb: 10000
@@ -333,7 +335,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2e3c4ca07cedd5d2d70ee88aa87333ede6570767896edcbb88d18563f6f4cbce
+        checksum/config: 66add2ceb6d87cb511c6aefa6e04d36bf97857bc903606ca75f59b2ae75ef086
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -1,7 +1,7 @@
 ---
 # templates/NOTES.txt
 Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 to 10 peers (autoscaled), new collections keep 2 copies of each shard.
+3 to 10 peers (autoscaled), new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
   balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
@@ -83,7 +83,7 @@ data:
       metrics_port: 6336
     storage:
       collection:
-        replication_factor: 2
+        replication_factor: 3
         shard_number: 3
         strict_mode:
           enabled: true
@@ -91,6 +91,7 @@ data:
           search_max_hnsw_ef: 4096
         vectors:
           on_disk: true
+        write_consistency_factor: 2
       hnsw_index:
         ef_construct: 1024
         full_scan_threshold_kb: 6000
@@ -2709,6 +2710,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: "2"}
+            - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: "3"}
             - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
             - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
@@ -3515,7 +3518,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 35dbd671fb92efcf788e9fbed0e394b943d4715c43eb1d54a98c0857b3829ced
+        checksum/config: 13574c80e030ce58eefb436cc9de45a0c63080446548dd3b4406e14831cfac29
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
