@@ -49,7 +49,7 @@ compile() {
   git archive "$commit" client | tar -x -C "$scratch"
   cp go.work* "$scratch"
   go work edit -dropuse . -use "$PWD" "$scratch/go.work"
-  GOWORK=$scratch/go.work go build -o /dev/null ./cmd/... ./pkg/... ||
+  GOWORK=$scratch/go.work go build -o /dev/null ./cmd/... ||
     refuse "go install would fail with the commit $commit of client/; merge the change of client/ into main first, then run: make client-version"
 }
 

@@ -29,7 +29,7 @@ func TestGoInstallFromABareClone(t *testing.T) {
 		"GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw " + repository.CompilerFlags,
 		"GOPROXY=file://" + filepath.ToSlash(goEnv("GOMODCACHE")) + "/cache/download," + goEnv("GOPROXY"),
 	}
-	for _, command := range []string{rootModule + "/cmd/vector", clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {
+	for _, command := range []string{clientModule + "/cmd/vector", rootModule + "/cmd/shepherd"} {
 		output(t, bin, environment, filepath.Join(goEnv("GOROOT"), "bin", "go"), "install", "-ldflags=-s -w", command+"@latest")
 		assert.NotEmpty(t, output(t, bin, nil, filepath.Join(bin, filepath.Base(command)), "version"))
 	}

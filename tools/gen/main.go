@@ -20,11 +20,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/board"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/examples"
-	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/forward"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
@@ -60,7 +58,6 @@ func run(args []string, stderr io.Writer) int {
 	err := errors.Join(
 		generate(*chart, *check),
 		copyExamples(*client, *check),
-		writeForwarders(root, *check),
 		writeVersions(*chart, *check),
 		writeRecommended(filepath.Join(root, "values"), *check),
 		writeReferences(reference, *check),
@@ -132,21 +129,6 @@ func copyExamples(dir string, check bool) error {
 		return fmt.Errorf("filling %s into %s: %w", sourcePath, readmePath, err)
 	}
 	return update(readmePath, filled, check)
-}
-
-// writeForwarders writes the generated part of each package in pkg/.
-func writeForwarders(root string, check bool) error {
-	lists, err := filepath.Glob(filepath.Join(root, "pkg", "*", "forwarded.txt"))
-	for _, list := range lists {
-		names, unread := os.ReadFile(list)
-		name := filepath.Base(filepath.Dir(list))
-		source, failed := forward.Source(filepath.Join(root, "client", name), "github.com/qdrant-shepherd/shepherd/client/"+name, strings.Fields(string(names)))
-		if failed = errors.Join(unread, failed); failed != nil {
-			return fmt.Errorf("generating pkg/%s: %w", name, failed)
-		}
-		err = errors.Join(err, update(strings.TrimSuffix(list, ".txt")+".go", source, check))
-	}
-	return err
 }
 
 // writeReferences writes the reference that each command prints.

@@ -103,7 +103,6 @@ type inspection struct {
 	Graph         string               `json:"graph"`
 	Optimizers    string               `json:"optimizers"`
 	PayloadMemory string               `json:"payload_memory"`
-	PayloadOnDisk bool                 `json:"payload_on_disk"`
 	Indexes       []indexShown         `json:"payload_indexes"`
 	Memory        estimate             `json:"memory_estimate"`
 	Warnings      []string             `json:"warnings"`
@@ -127,8 +126,7 @@ func inspectionOf(info *qdrant.CollectionInfo, status vector.CollectionStatus, a
 		Collection: status.Name, Status: status.Color, Optimizer: status.Optimizer, Points: info.GetPointsCount(), Indexed: info.GetIndexedVectorsCount(),
 		Segments: info.GetSegmentsCount(), ShardNumber: params.GetShardNumber(), Replication: params.GetReplicationFactor(),
 		WriteFactor: params.GetWriteConsistencyFactor(), Shards: status.Shards, PayloadMemory: wordOf(placement.OfPayload(params)),
-		PayloadOnDisk: placement.OfPayload(params) == qdrant.Memory_Cold,
-		Graph:         graphText(config.GetHnswConfig()), Optimizers: optimizersText(config.GetOptimizerConfig()), Warnings: warnings(info, status),
+		Graph: graphText(config.GetHnswConfig()), Optimizers: optimizersText(config.GetOptimizerConfig()), Warnings: warnings(info, status),
 	}
 	if all := indexable(info); all > 0 {
 		i.Share = min(1, float64(i.Indexed)/float64(all))

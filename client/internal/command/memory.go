@@ -20,13 +20,12 @@ type part struct {
 	Bytes uint64 `json:"bytes"`
 	// Memory is cold, cached or pinned. Cold parts are read from disk when they are needed.
 	Memory string `json:"memory"`
-	OnDisk bool   `json:"on_disk,omitempty"`
 	// Searched is set for the vectors that each search reads. They take page cache even if they are cold.
 	Searched bool `json:"searched,omitempty"`
 }
 
 // needsMemory says whether the part counts in the estimate.
-func (p part) needsMemory() bool { return p.Searched || !p.OnDisk }
+func (p part) needsMemory() bool { return p.Searched || p.Memory != wordOf(qdrant.Memory_Cold) }
 
 // estimate is the memory that a collection takes.
 type estimate struct {
@@ -45,7 +44,7 @@ func estimateMemory(info *qdrant.CollectionInfo, copies float64) estimate {
 	config := info.GetConfig()
 	var e estimate
 	add := func(what string, each float64, memory qdrant.Memory) {
-		p := part{What: what, Bytes: uint64(each * float64(points)), Memory: wordOf(memory), OnDisk: memory == qdrant.Memory_Cold}
+		p := part{What: what, Bytes: uint64(each * float64(points)), Memory: wordOf(memory)}
 		e.Parts = append(e.Parts, p)
 	}
 	vectors := vectorconfig.Dense(info)

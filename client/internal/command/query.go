@@ -24,7 +24,6 @@ type query struct {
 	vector, like, vectorName, filter, output string
 	text                                     string
 	embedding                                embedding
-	profile                                  string
 	limit, offset, ef                        int
 	exact, withVectors, noPayload            bool
 	threshold                                float64
@@ -63,8 +62,6 @@ func (q *query) define(f *commandline.Set) {
 	f.IntVar(&q.limit, "limit", 10, "number of hits")
 	f.IntVar(&q.offset, "offset", 0, "number of hits to skip; pages stay apart only with one --ef of at least the last offset "+
 		"plus the limit, and with an affinity: send all to the address of one server")
-	f.StringVar(&q.profile, "profile", "", "deprecated: development means --ef 256, and production --ef 512")
-	f.From("QDRANT_PROFILE", "profile")
 	f.IntVar(&q.ef, "ef", 0, "number of candidates of the search (hnsw_ef); 0 means that of vector tune --save, or 128")
 	f.BoolVar(&q.exact, "exact", false, "compare all vectors, without the index")
 	f.Float64Var(&q.threshold, "threshold", 0, "leave out hits with a worse score")
@@ -170,8 +167,8 @@ func (q *query) search(ctx context.Context, s *settings, name string, info vecto
 	if using != "" {
 		dense = append(dense, vector.Using(using))
 	}
-	if ef := cmp.Or(q.ef, efOfProfile[q.profile]); ef > 0 {
-		dense = append(dense, vector.EF(ef))
+	if q.ef > 0 {
+		dense = append(dense, vector.EF(q.ef))
 	}
 	if q.exact {
 		dense = append(dense, vector.Exact())
@@ -191,8 +188,6 @@ func (q *query) search(ctx context.Context, s *settings, name string, info vecto
 	fused, options := q.embedding.fuse(nearest, q.text, textSearch{dense, filter, q.offset + q.limit, strictmode.Of(info.Raw).GetMaxQueryLimit()})
 	return fused, options, nil
 }
-
-var efOfProfile = map[string]int{"": 0, "development": 256, "production": 512}
 
 // nearest is what is searched for; nil for a text, and for a list of points.
 func (q *query) nearest(ctx context.Context, p Process) (vector.Query, error) {
@@ -298,10 +293,6 @@ func (q *query) options() ([]vector.Option, error) {
 	options := []vector.Option{vector.Limit(q.limit), vector.Offset(q.offset)}
 	if _, err := filterOfFlag(q.filter); err != nil {
 		return nil, err
-	}
-	// The benchmark reads the same variable, and knows more profiles.
-	if _, known := efOfProfile[q.profile]; !known && q.flags.Changed("profile") {
-		return nil, commandline.Usage("--profile: %q is neither development nor production", q.profile)
 	}
 	switch {
 	case q.noPayload && len(q.payload) > 0:

@@ -56,7 +56,6 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.IntVar(&o.Pairs, "pairs", 7, "number of pairs in each comparison")
 	set.Float64Var(&seconds, "seconds", 10, "total time in seconds of all rounds of a level of load")
 	set.IntSliceVar(&o.EFs, "ef", []int{64, 128, 256, 512}, "values of ef to measure; that of the profile is always included")
-	set.IntSlice("clients", nil, "deprecated, and without effect: the phase installed offers rates instead")
 	set.StringSliceVar(&o.Installations, "installations", []string{baseline, production, standard, oneShard, oneServer},
 		"phase installed: what to measure, of "+strings.Join(installationNames(), ", "))
 	set.IntSliceVar(&o.Sizes, "sizes", []int{20_000, 100_000}, "phase installed: numbers of points")
@@ -64,7 +63,6 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.StringVar(&o.Helm, "helm", "helm", "phase installed: Helm, which renders the profiles")
 	set.IntVar(&o.Points, "points", 0, "number of points, instead of that of the tier")
 	set.StringVar(&o.Vectors, "vectors", "", "JSON lines that vector export wrote of a cosine collection, instead of the word vectors and the synthetic ones; random rows are held out as queries")
-	set.Bool("one-segment", false, "deprecated, and without effect: the phase installed has the segments of the profiles")
 	set.IntVar(&o.Queries, "queries", 0, "number of different queries, at most 1000; 0 means 1000")
 	set.IntVar(&o.IdleConnections, "idle", 1000, "number of idle connections")
 	set.StringVar(&o.Python, "python", "python3", "Python with qdrant-client, for --against python")

@@ -396,8 +396,3 @@ func TestOnlyTheMarkedTableIsReplaced(t *testing.T) {
 		assert.Equal(t, want, string(replaceTable([]byte(text), "a", func(p *page) { p.table([]string{"new"}, nil) })))
 	}
 }
-
-func TestDeprecatedPhasesSelectTheInstalledProfiles(t *testing.T) {
-	t.Parallel()
-	assert.Equal(t, []string{PhaseCreate, PhaseInstalled}, currentPhases([]string{"create", "tune", "sweep", "open-loop", "filtered"}))
-}

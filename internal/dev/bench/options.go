@@ -89,17 +89,6 @@ func Phases() []string {
 	}
 }
 
-// currentPhases replaces the deprecated names of PhaseInstalled.
-func currentPhases(phases []string) []string {
-	phases = slices.Clone(phases)
-	for i, name := range phases {
-		if slices.Contains([]string{"tune", "sweep", "open-loop", "filtered"}, name) {
-			phases[i] = PhaseInstalled
-		}
-	}
-	return unique(phases)
-}
-
 // againstAll names all opponents that are there.
 const againstAll = "all"
 

@@ -18,7 +18,7 @@ import (
 // The report is nil only if nothing could start. When Run returns, it has deleted its collections, and stopped the
 // server if it started one.
 func Run(ctx context.Context, o Options) (*Report, error) {
-	o.Phases = currentPhases(o.Phases)
+	o.Phases = unique(o.Phases)
 	if err := o.Validate(); err != nil {
 		return nil, commandline.UsageError{Err: err}
 	}

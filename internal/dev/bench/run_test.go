@@ -258,7 +258,7 @@ func TestATarget(t *testing.T) {
 	}
 
 	_, progress, err := command(ctx, t, "--target", target, "--server-pid", strconv.Itoa(pid), "--tier", "quick", "--points", "1000", "--queries", "50",
-		"--rounds", "1", "--seconds", "0.2", "--ef", "64", "--clients", "1", "--phases", "create,ingest,sweep", "--out", t.TempDir())
+		"--rounds", "1", "--seconds", "0.2", "--ef", "64", "--phases", "create,ingest,installed", "--out", t.TempDir())
 
 	require.NoError(t, err, progress)
 	left, err := db.Collections(ctx)
