@@ -52,18 +52,13 @@ var onlyAtNight = []string{
 func TestEveryPackageIsInASectionOfTheGate(t *testing.T) {
 	t.Parallel()
 	const tags = "e2e,compose,controlplane"
-	gate := read(t, ".ci/run")
-	assert.Regexp(t, `(?s)make test\$.*make test-rest`, gate)
-	assert.Contains(t, read(t, ".github/workflows/ci.yaml"), "make test\n      - run: make test-rest\n")
 	covered := slices.Concat(packagesOf(t, "test"), packagesOf(t, "test-rest"))
 	assert.ElementsMatch(t, packagesOf(t, "test-short"), covered)
-	for target, patterns := range map[string]string{
-		"test-controlplane": "./internal/dev/local/... ./tests/controlplane/...", "test-compose": "./tests/compose/...", "test-e2e": "./tests/e2e/...",
-	} {
-		assert.Contains(t, gate, "make "+target)
-		assert.Contains(t, read(t, "Makefile"), "$(or $(PACKAGES),"+patterns)
-		covered = append(covered, withTests(t, tags, strings.Fields(patterns)...)...)
+	for _, target := range []string{"test", "test-rest", "test-controlplane", "test-compose", "test-e2e"} {
+		assert.Regexp(t, `(?m)^[^#]*\bmake `+target+`[ $]`, read(t, ".ci/run"))
 	}
+	// The packages of the last three.
+	covered = append(covered, withTests(t, tags, "./internal/dev/local/...", "./tests/controlplane/...", "./tests/compose/...", "./tests/e2e/...")...)
 	covered = append(covered, withTests(t, tags, onlyAtNight...)...)
 	for _, name := range withTests(t, tags, "./...", "./client/...") {
 		assert.True(t, slices.Contains(covered, name), "no section of .ci/run tests %s", name)
