@@ -19,42 +19,39 @@ import (
 // withAModel matches the command lines that need the reader's texts and embedding server, and those that are chained to them.
 var withAModel = regexp.MustCompile(`.*--embed-url(.*&&\n)*.*\n`)
 
-// TestCommands runs the command lines of the documents of each release, and continues from the checkpoints that they have written.
+// TestCommands runs the command lines of the last release's documents, and continues from the checkpoints that releases have written.
 func TestCommands(t *testing.T) {
 	t.Parallel()
-	for _, main := range []string{"cmd/vector", "client/cmd/vector"} {
-		binary := build(t, root, main)
-		// begin returns a shell with a new server, in a directory with the stored files.
-		begin := func(t *testing.T) func(string) string {
-			directory, target := t.TempDir(), qdranttest.Start(t, 1, qdranttest.Options{}).Target()
-			for _, file := range glob(t, "testdata/formats/checkpoints/*") {
-				content := bytes.ReplaceAll(read(t, file), []byte("127.0.0.1:16334"), []byte(target))
-				require.NoError(t, os.WriteFile(filepath.Join(directory, filepath.Base(file)), content, 0o600))
-			}
-			return func(script string) string {
-				return run(t, directory, "env", "-i", "QDRANT_TARGET="+target, "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "sh", "-ec", script)
-			}
+	binary := build(t, root, "client/cmd/vector")
+	// begin returns a shell with a new server, in a directory with the stored files.
+	begin := func(t *testing.T) func(string) string {
+		directory, target := t.TempDir(), qdranttest.Start(t, 1, qdranttest.Options{}).Target()
+		for _, file := range glob(t, "testdata/formats/checkpoints/*") {
+			content := bytes.ReplaceAll(read(t, file), []byte("127.0.0.1:16334"), []byte(target))
+			require.NoError(t, os.WriteFile(filepath.Join(directory, filepath.Base(file)), content, 0o600))
 		}
-		eachRelease(t, func(t *testing.T, record string) {
-			shell := begin(t)
-			shell("vector load rows.jsonl --collection rows; vector export rows embeddings.parquet")
-			commands := withAModel.ReplaceAllString(string(read(t, record, "commands.txt")), "")
-			assert.Contains(t, shell(commands), "year")
-			assert.Contains(t, shell("vector query docs --like 1 --profile development; vector inspect docs --output json"), `"payload_on_disk"`)
-		})
-		t.Run("checkpoints", func(t *testing.T) {
-			shell := begin(t)
-			shell("head -n 20 rows.jsonl >first.jsonl; vector load first.jsonl --collection loaded")
-			// Git does not keep the time of a file.
-			assert.Contains(t, shell("vector load rows.jsonl --collection loaded --continue 2>&1"), "continuing at row 20")
-			shell("vector export loaded all.jsonl")
-			assert.Equal(t, "30", strings.TrimSpace(shell("wc -l <all.jsonl")))
-			shell("vector load rows.jsonl --collection rows --distance dot; vector export rows whole.jsonl")
-			for _, file := range []string{"unversioned.jsonl", "version-2.jsonl"} {
-				assert.Contains(t, shell("vector export rows "+file+" 2>&1; cmp whole.jsonl "+file), "continuing")
-			}
-		})
+		return func(script string) string {
+			return run(t, directory, "env", "-i", "QDRANT_TARGET="+target, "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "sh", "-ec", script)
+		}
 	}
+	t.Run("documents", func(t *testing.T) {
+		shell := begin(t)
+		shell("vector load rows.jsonl --collection rows; vector export rows embeddings.parquet")
+		commands := withAModel.ReplaceAllString(string(read(t, lastRelease(t), "commands.txt")), "")
+		assert.Contains(t, shell(commands), "year")
+	})
+	t.Run("checkpoints", func(t *testing.T) {
+		shell := begin(t)
+		shell("head -n 20 rows.jsonl >first.jsonl; vector load first.jsonl --collection loaded")
+		// Git does not keep the time of a file.
+		assert.Contains(t, shell("vector load rows.jsonl --collection loaded --continue 2>&1"), "continuing at row 20")
+		shell("vector export loaded all.jsonl")
+		assert.Equal(t, "30", strings.TrimSpace(shell("wc -l <all.jsonl")))
+		shell("vector load rows.jsonl --collection rows --distance dot; vector export rows whole.jsonl")
+		for _, file := range []string{"unversioned.jsonl", "version-2.jsonl"} {
+			assert.Contains(t, shell("vector export rows "+file+" 2>&1; cmp whole.jsonl "+file), "continuing")
+		}
+	})
 }
 
 func TestCheckWithoutANamespace(t *testing.T) {

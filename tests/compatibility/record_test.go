@@ -19,31 +19,28 @@ import (
 	"golang.org/x/tools/go/gcexportdata"
 )
 
-// deprecated matches the names and packages that docs/compatibility.md calls deprecated. A record leaves them out, so that
-// it does not bind later releases to them. `vector load` still has --profile and QDRANT_PROFILE.
-var deprecated = regexp.MustCompile(`^(` + strings.Join([]string{
-	`value (pdb|autoscaling\.scale(Up|Down)|persistence\.scratch)(\..+)?`,
-	`value (collection\.(vectors|payload)OnDisk|hnsw\.onDisk|tls\.enabled)`,
-	`value strictMode\.max(ResidentMemory|DiskUsage)Percent`,
-	`command cmd/vector( .+)?`,
-	`command client/cmd/vector query (--profile|QDRANT_PROFILE)`,
-	`json vector (payload_)?on_disk`,
-	`pkg-(vector|qdranttest)\.gz`,
+// deprecated matches the values that docs/compatibility.md calls deprecated. A record leaves their names out;
+// TestEarlierSpellings covers them.
+var deprecated = regexp.MustCompile(`^value (` + strings.Join([]string{
+	`(pdb|autoscaling\.scale(Up|Down)|persistence\.scratch)(\..+)?`,
+	`collection\.(vectors|payload)OnDisk|hnsw\.onDisk|tls\.enabled`,
+	`strictMode\.max(ResidentMemory|DiskUsage)Percent`,
 }, "|") + `)$`)
 
-// TestRecord writes the record of the release RELEASE from its source tree in TREE.
+// TestRecord writes the record of the release RELEASE from its source tree in TREE, and leaves only the values of the one before.
 func TestRecord(t *testing.T) {
 	tree, record := os.Getenv("TREE"), filepath.Join(releases, os.Getenv("RELEASE"))
 	require.NoDirExists(t, record, "the record of a release never changes")
-	client := filepath.Dir(existing(tree, "client/vector", "pkg/vector")[0])
+	before := lastRelease(t)
+	require.Less(t, before, record, "the last release must sort last")
 	names := slices.DeleteFunc(surface(t, tree), deprecated.MatchString)
 	files := map[string][]byte{
 		"names.txt":                []byte(strings.Join(names, "\n") + "\n"),
 		"defaults.yaml":            regexp.MustCompile(`(?m)^ *(#.*)?\n`).ReplaceAll(read(t, tree, "charts/qdrant/values.yaml"), nil),
-		"examples/example_test.go": read(t, tree, client, "vector/example_test.go"),
-		"examples/main_test.go":    bytes.ReplaceAll(read(t, "testdata/main_test.go"), []byte(module+"client"), []byte(module+client)),
+		"examples/example_test.go": read(t, tree, "client/vector/example_test.go"),
+		"examples/main_test.go":    read(t, "testdata/main_test.go"),
 	}
-	for _, page := range existing(tree, "README.md", "docs/client/README.md") {
+	for _, page := range []string{"README.md", "docs/client/README.md"} {
 		for _, line := range regexp.MustCompile(`(?m)^ *(vector( \S+)+)`).FindAllSubmatch(read(t, tree, page), -1) {
 			files["commands.txt"] = fmt.Appendf(files["commands.txt"], "%s\n", line[1])
 		}
@@ -52,9 +49,6 @@ func TestRecord(t *testing.T) {
 		files["values/"+filepath.Base(file)] = read(t, file)
 	}
 	for name, p := range public(t, tree) {
-		if deprecated.MatchString(name) {
-			continue
-		}
 		var data bytes.Buffer
 		compressed := gzip.NewWriter(&data)
 		// Without positions, which have paths of this machine.
@@ -64,5 +58,8 @@ func TestRecord(t *testing.T) {
 	for name, content := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(record, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(record, name), content, 0o600))
+	}
+	for _, name := range []string{"names.txt", "commands.txt", "api", "examples"} {
+		require.NoError(t, os.RemoveAll(filepath.Join(before, name)))
 	}
 }

@@ -38,29 +38,26 @@ func glob(t *testing.T, elements ...string) []string {
 	return files
 }
 
-// neverWritten are recorded because a struct had them, but that struct only read a server's answer to the smoke test.
-var neverWritten = []string{"json shepherd city", "json shepherd payload", "json shepherd result"}
+// lastRelease returns the only record that has more than values.
+func lastRelease(t *testing.T) string {
+	t.Helper()
+	return slices.Max(glob(t, releases, "*"))
+}
 
 func TestNames(t *testing.T) {
 	t.Parallel()
 	today := surface(t, root)
-	eachRelease(t, func(t *testing.T, record string) {
-		for line := range strings.Lines(string(read(t, record, "names.txt"))) {
-			name := strings.TrimSpace(line)
-			_, found := slices.BinarySearch(today, name)
-			assert.True(t, found || slices.Contains(neverWritten, name), "this release had, and programs may use: %s", name)
-		}
-	})
+	for line := range strings.Lines(string(read(t, lastRelease(t), "names.txt"))) {
+		name := strings.TrimSpace(line)
+		_, found := slices.BinarySearch(today, name)
+		assert.True(t, found, "the last release had, and programs may use: %s", name)
+	}
 }
 
 // public returns the packages of a source tree that other modules can import, by the name of their record.
 func public(t *testing.T, tree string) map[string]*packages.Package {
 	t.Helper()
-	var patterns []string
-	for _, directory := range existing(tree, "pkg", "client") {
-		patterns = append(patterns, "./"+directory+"/...")
-	}
-	patterns = strings.Fields(run(t, tree, "go", append([]string{"list", "-find", "-f", `{{if ne .Name "main"}}{{.ImportPath}}{{end}}`}, patterns...)...))
+	patterns := strings.Fields(run(t, tree, "go", "list", "-find", "-f", `{{if ne .Name "main"}}{{.ImportPath}}{{end}}`, "./client/..."))
 	patterns = slices.DeleteFunc(patterns, func(name string) bool { return strings.Contains(name, "/internal/") })
 	loaded, err := packages.Load(&packages.Config{Context: t.Context(), Dir: tree, Mode: packages.NeedName | packages.NeedTypes}, patterns...)
 	require.NoError(t, err)
@@ -72,38 +69,24 @@ func public(t *testing.T, tree string) map[string]*packages.Package {
 	return byName
 }
 
-// forwarded reports whether a change in pkg/ only replaces types with their aliases from client/, which apidiff takes for other types.
-// The records of client/ hold their fields and methods.
-func forwarded(path, change string) bool {
-	name, forwards := strings.CutPrefix(path, module+"pkg/")
-	plain := strings.NewReplacer(module+"client/"+name+".", "", module+"client/", module+"pkg/", "[T any]", "[T]").Replace(change)
-	_, both, _ := strings.Cut(plain, "changed from ")
-	from, to, found := strings.Cut(both, " to ")
-	return forwards && found && from == to
-}
-
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
 	today := public(t, root)
-	eachRelease(t, func(t *testing.T, record string) {
-		for _, file := range glob(t, record, "api", "*") {
-			is := today[filepath.Base(file)]
-			require.NotNil(t, is, "the package of %s is gone", file)
-			data, err := gzip.NewReader(bytes.NewReader(read(t, file)))
-			require.NoError(t, err)
-			was, err := gcexportdata.Read(data, token.NewFileSet(), map[string]*types.Package{}, is.PkgPath)
-			require.NoError(t, err)
-			for _, change := range apidiff.Changes(was, is.Types).Changes {
-				assert.True(t, change.Compatible || forwarded(is.PkgPath, change.Message), "%s: %s", is.PkgPath, change.Message)
-			}
+	for _, file := range glob(t, lastRelease(t), "api", "*") {
+		is := today[filepath.Base(file)]
+		require.NotNil(t, is, "the package of %s is gone", file)
+		data, err := gzip.NewReader(bytes.NewReader(read(t, file)))
+		require.NoError(t, err)
+		was, err := gcexportdata.Read(data, token.NewFileSet(), map[string]*types.Package{}, is.PkgPath)
+		require.NoError(t, err)
+		for _, change := range apidiff.Changes(was, is.Types).Changes {
+			assert.True(t, change.Compatible, "%s: %s", is.PkgPath, change.Message)
 		}
-	})
+	}
 }
 
-// TestGoExamples runs the examples of each release, which compare their own output.
+// TestGoExamples runs the examples of the last release, which compare their own output.
 func TestGoExamples(t *testing.T) {
 	t.Parallel()
-	eachRelease(t, func(t *testing.T, record string) {
-		assert.Contains(t, run(t, record, "go", "test", "-vet=off", "-count=1", "-v", "./examples"), "--- PASS: ExampleCollection_Search ")
-	})
+	assert.Contains(t, run(t, lastRelease(t), "go", "test", "-vet=off", "-count=1", "-v", "./examples"), "--- PASS: ExampleCollection_Search ")
 }

@@ -1,5 +1,5 @@
-// Package compatibility holds the project to what its releases offered. testdata/releases has a record of each one, which
-// `make record-release` writes, and testdata/formats what they have stored.
+// Package compatibility holds the project to what its releases offered. testdata/releases has the values of each one, and the
+// names, the API and the examples of the last, which `make record-release` writes. testdata/formats has what they have stored.
 package compatibility
 
 import (
@@ -25,11 +25,11 @@ func surface(t *testing.T, tree string) []string {
 	var values valuesSchema
 	require.NoError(t, json.Unmarshal(read(t, tree, "charts/qdrant/values.schema.json"), &values))
 	names := values.paths("value ")
-	for _, main := range existing(tree, "cmd/shepherd", "cmd/vector", "client/cmd/vector") {
+	for _, main := range []string{"cmd/shepherd", "client/cmd/vector"} {
 		binary := build(t, tree, main)
 		names = slices.Concat(names, flags(t, binary, main), referencedFlags(t, binary, main))
 	}
-	for _, source := range existing(tree, "Makefile", "charts/qdrant/alerts", "compose", "client", "internal", "pkg") {
+	for _, source := range []string{"Makefile", "charts/qdrant/alerts", "compose", "client", "internal"} {
 		require.NoError(t, fs.WalkDir(os.DirFS(tree), source, func(file string, entry fs.DirEntry, err error) error {
 			if err == nil && !entry.IsDir() && !strings.HasSuffix(file, "_test.go") {
 				names = append(names, declared(file, string(read(t, tree, file)))...)
@@ -50,8 +50,8 @@ var declarations = []struct {
 	{"compose", "", regexp.MustCompile(`^compose/compose.*yaml$`), regexp.MustCompile(`[^$]\$\{([A-Z_]+)`)},
 	// A name, and then its help.
 	{"metric", "client_golang/prometheus", regexp.MustCompile(`\.go$`), regexp.MustCompile(`"(?:shepherd_)?([a-z_]+)",\s*(?:Help:\s*)?"[A-Z0-9]\w* `)},
-	{"json vector", "", regexp.MustCompile(`^(client/internal/command|internal/vectorcommand)/.*\.go$`), jsonField},
-	{"json shepherd", "", regexp.MustCompile(`^internal/(shepherd|backup|compare|command|features|marks|tend|standby|status\w*)/.*\.go$`), jsonField},
+	{"json vector", "", regexp.MustCompile(`^client/internal/command/.*\.go$`), jsonField},
+	{"json shepherd", "", regexp.MustCompile(`^internal/(shepherd|backup|compare|features|marks|standby)/.*\.go$`), jsonField},
 }
 
 var jsonField = regexp.MustCompile(`json:"(\w+)`)
@@ -146,11 +146,4 @@ func read(t *testing.T, elements ...string) []byte {
 	content, err := os.ReadFile(filepath.Join(elements...))
 	require.NoError(t, err)
 	return content
-}
-
-func existing(tree string, names ...string) []string {
-	return slices.DeleteFunc(names, func(name string) bool {
-		_, err := os.Stat(filepath.Join(tree, name))
-		return err != nil
-	})
 }
