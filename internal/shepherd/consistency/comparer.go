@@ -123,7 +123,7 @@ type Observation struct {
 // jobs. They run until the context ends.
 func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State {
 	p := o.Cluster
-	s = s.withoutDoubtfulTwins(o.Copying)
+	s = s.withoutDoubtfulSubstitutes(o.Copying)
 	s = s.observe(p, c.settings.Repair).endTemporaries(p, o.Stopping).giveUpTemporaries(p, o.Overdue)
 	s = s.withUncleanStarts(p, o.UncleanStarts)
 	for l := range lanes {

@@ -113,8 +113,8 @@ func (s State) conclude(p topology.ClusterState, j job, r result, repair bool) S
 	case repairs && (r.points > 0 || unchecked):
 		t.Stage, t.Error = plan.Stale, ""
 		return s
-	case t.FromTwin && r.points == 0:
-		*t = t.equalToTwin()
+	case t.FromSubstitute && r.points == 0:
+		*t = t.equalToSubstitute()
 		return s
 	}
 	if failed, is := s.givenUp(p, *t); is && r.points > 0 {

@@ -19,7 +19,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	t := Transfer{
 		Received: plan.Received{Shard: m.Shard, From: m.From, To: m.To, Stage: plan.Requested},
 		Since:    p.At, Method: m.Method, SourceStarted: source.Started, ReceiverStarted: receiver.Started, NoOverwrite: m.Overwrites,
-		Twin: s.twinOf(p, m),
+		Substitute: s.substituteOf(p, m),
 	}
 	if m.Kind == plan.MoveShard {
 		t.Why = m.Why
@@ -28,7 +28,7 @@ func (s State) Begin(p topology.ClusterState, m plan.Move) State {
 	if i := s.index(m.Shard, m.To); i >= 0 {
 		if m.Overwrites {
 			t.Why = s.Transfers[i].Why
-			t.FromTwin = s.Transfers[i].FromTwin
+			t.FromSubstitute = s.Transfers[i].FromSubstitute
 		}
 		s.Transfers = slices.Delete(s.Transfers, i, i+1)
 	}
@@ -120,7 +120,7 @@ func restarted(member topology.Member, started time.Time) bool {
 
 func (t Transfer) observe(p topology.ClusterState, shard topology.Shard, mayRepair bool) Transfer {
 	before := t.Stage
-	t = t.observeTwin(p, shard).observeSource(p, shard).observeReceiver(p, shard)
+	t = t.observeSubstitute(p, shard).observeSource(p, shard).observeReceiver(p, shard)
 	receiver, _ := shard.On(t.To)
 	seen, transferred := transferTo(shard, t.To)
 	switch {

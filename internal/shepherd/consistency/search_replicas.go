@@ -33,6 +33,6 @@ func (s State) remainingSearchReplicas(p topology.ClusterState) plan.SearchRepli
 func (s State) isMereSearchCopy(p topology.ClusterState, t Transfer) bool {
 	receiver, _ := p.Member(t.To)
 	recorded := slices.Contains(s.SearchReplicas, plan.SearchReplica{Shard: t.Shard, Peer: t.To})
-	copyOfSource := t.onlyFromSource() && !t.FromTwin
+	copyOfSource := t.onlyFromSource() && !t.FromSubstitute
 	return recorded && copyOfSource && receiver.Started.Equal(t.ReceiverStarted)
 }

@@ -48,10 +48,10 @@ type Transfer struct {
 	// NoOverwrite is true if the replica was repaired once, or if its process has restarted since the transfer. One that is
 	// cut off acknowledges writes alone, and after its restart nothing shows that.
 	NoOverwrite bool `json:"noOverwrite,omitempty"`
-	// Twin is zero if no replica could take the place of the source, or if tend has not requested the transfer.
-	Twin Twin `json:"twin,omitzero"`
-	// FromTwin is true if it has taken that place.
-	FromTwin bool `json:"fromTwin,omitempty"`
+	// Substitute is zero if no replica could take the place of the source, or if tend has not requested the transfer.
+	Substitute Substitute `json:"twin,omitzero"`
+	// FromSubstitute is true if it has taken that place.
+	FromSubstitute bool `json:"fromTwin,omitempty"`
 	// Error is why the last comparison has failed.
 	Error string `json:"error,omitempty"`
 }

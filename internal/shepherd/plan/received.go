@@ -11,7 +11,7 @@ import (
 // a stream can miss updates, so the source stays until the two are compared.
 type Received struct {
 	Shard ShardName `json:"shard"`
-	// From is 0 if the source is unknown, or has not been Active all the time since and no twin has taken its place.
+	// From is 0 if the source is unknown, or has not been Active all the time since and no substitute has taken its place.
 	From clusterapi.PeerID `json:"from,omitempty"`
 	To   clusterapi.PeerID `json:"to"`
 	// Why is the reason of the MoveShard that ends with the drop of From's replica; empty if that replica stays.
