@@ -57,12 +57,15 @@ func TestGolden(t *testing.T) {
 	golden.NoOrphans(t, filepath.Join(testdata, "*.out.*"), outputs)
 }
 
+// manifests returns the notes, and the objects by kind and name, so that moving a template changes nothing.
 func manifests(t *testing.T, values string, options ...chart.Option) string {
 	t.Helper()
-	chart.Render(t, values, options...) // for its invariants
-	files, err := chart.Files(t, values, options...)
-	require.NoError(t, err)
-	return normal(t, chart.Join(files))
+	o := chart.Render(t, values, options...)
+	texts := map[string]string{"templates/NOTES.txt": o.Notes}
+	for _, object := range o.All {
+		texts[object.ID()] += object.Text
+	}
+	return normal(t, chart.Join(texts))
 }
 
 // startScript returns an entry of the ConfigMap. As YAML, it is among the manifests whose scripts `make lint` checks.

@@ -1,38 +1,5 @@
 ---
-# templates/NOTES.txt
-Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 3 copies of each shard, and a write needs 2.
-
-Connect (docs/connect.md has a program for each language)
-  in the cluster   q-qdrant-proxy.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
-  from here        kubectl -n qdrant-test port-forward service/q-qdrant-proxy 6333 6334
-  dashboard        https://localhost:6333/dashboard (with the port-forward above)
-  from outside     kubectl -n qdrant-test get service q-qdrant-lb
-  API key          kubectl -n qdrant-test get secret keys -o go-template='{{index .data "api-key" | base64decode}}'
-
-Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
-Test it            helm test q -n qdrant-test
-
-Clients that can connect (networkPolicy.clients)
-  - podSelector: {}
-
-Protections that are off
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
-  - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
-  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
-  - volume snapshots (volumeSnapshots.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled)
-  - audit log (audit.enabled)
-  - alerts (metrics.prometheusRule.enabled)
-  - limits on requests (strictMode)
-  - quotas: the server accepts writes until its volume is full (quotas.enabled)
-
-If a pod does not become ready
-  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
-  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
----
-# templates/configmap.yaml
+# ConfigMap/q-qdrant
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -104,97 +71,7 @@ data:
   start-with-shepherd.sh: |
     THE START SCRIPT
 ---
-# templates/networkpolicy.yaml
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  podSelector:
-    matchLabels:
-      app: "qdrant"
-      app.kubernetes.io/name: "qdrant"
-      app.kubernetes.io/instance: "q"
-  policyTypes: [Ingress, Egress]
-  ingress:
-    # Clients. The rule always has `from` entries, because a rule without `from` admits everybody.
-    - from:
-        - podSelector:
-            matchLabels:
-              app: qdrant-proxy
-              app.kubernetes.io/name: qdrant-proxy
-              app.kubernetes.io/instance: "q"
-        - podSelector:
-            matchLabels:
-              app: qdrant-test
-              app.kubernetes.io/name: qdrant-test
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
-        - {port: 6334, protocol: TCP}
-    # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
-    - from:
-        - podSelector:
-            matchLabels:
-              app: "qdrant"
-              app.kubernetes.io/name: "qdrant"
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
-        - {port: 6335, protocol: TCP}
-    - from:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: monitoring
-      ports:
-        - {port: 6336, protocol: TCP}
-  egress:
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-    - to:
-        - podSelector:
-            matchLabels:
-              app: "qdrant"
-              app.kubernetes.io/name: "qdrant"
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
-        - {port: 6335, protocol: TCP}
----
-# templates/pdb.yaml
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: IfHealthyBudget
-  selector:
-    matchLabels:
-      app: "qdrant"
-      app.kubernetes.io/name: "qdrant"
-      app.kubernetes.io/instance: "q"
----
-# templates/proxy-configmap.yaml
+# ConfigMap/q-qdrant-proxy
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -504,7 +381,7 @@ data:
         }
     }
 ---
-# templates/proxy-deployment.yaml
+# Deployment/q-qdrant-proxy
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -612,7 +489,74 @@ spec:
         - name: tls
           secret: {secretName: "public-certificate"}
 ---
-# templates/proxy-networkpolicy.yaml
+# NetworkPolicy/q-qdrant
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: "qdrant"
+      app.kubernetes.io/name: "qdrant"
+      app.kubernetes.io/instance: "q"
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Clients. The rule always has `from` entries, because a rule without `from` admits everybody.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: qdrant-proxy
+              app.kubernetes.io/name: qdrant-proxy
+              app.kubernetes.io/instance: "q"
+        - podSelector:
+            matchLabels:
+              app: qdrant-test
+              app.kubernetes.io/name: qdrant-test
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6334, protocol: TCP}
+    # Peers. They need port 6333 too: a snapshot transfer downloads from the REST port of the other peer.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6335, protocol: TCP}
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
+      ports:
+        - {port: 6336, protocol: TCP}
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6335, protocol: TCP}
+---
+# NetworkPolicy/q-qdrant-proxy
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -654,7 +598,193 @@ spec:
         - {port: 6333, protocol: TCP}
         - {port: 6334, protocol: TCP}
 ---
-# templates/proxy-pdb.yaml
+# NetworkPolicy/q-qdrant-test
+# The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-test"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-test
+      app.kubernetes.io/name: qdrant-test
+      app.kubernetes.io/instance: "q"
+  # Nothing connects to it.
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+---
+# Pod/q-qdrant-test
+# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
+# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
+# curl, and so cannot use TLS.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: q-qdrant-test
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-test
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-test
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    fsGroup: 3000
+    runAsGroup: 2000
+    runAsNonRoot: true
+    runAsUser: 1000
+    seccompProfile:
+      type: RuntimeDefault
+  restartPolicy: Never
+  serviceAccountName: "q-qdrant"
+  containers:
+    - name: test
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
+      imagePullPolicy: IfNotPresent
+      env:
+        - name: NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
+        - name: SERVICE
+          value: "q-qdrant.$(NAMESPACE).svc.cluster.local"
+        - name: CLUSTER
+          value: "true"
+        - name: PEERS
+          value: "3"
+        - name: API_KEY
+          valueFrom:
+            secretKeyRef: {name: "keys", key: "api-key"}
+      command:
+        - /bin/bash
+        - -c
+        - |
+          set -uo pipefail
+          fail() { echo "FAIL: $*"; exit 1; }
+          
+          # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
+          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
+          request() {
+            local method=$1 host=$2 path=$3 body=${4:-} status line answer
+            exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }
+            { printf '%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n' "$method" "$path" "$host"
+              [ -z "$key" ] || printf 'api-key: %s\r\n' "$key"
+              printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"; } >&3
+            read -r -t 30 _ status _ <&3 || { echo "$host: no response to $method $path" >&2; return 1; }
+            while IFS= read -r line <&3 && [ "$line" != $'\r' ]; do :; done
+            answer=$(cat <&3); exec 3>&-
+            printf '%s' "$answer"
+            case $status in 2*) ;; *) echo "$method $path at $host: status $status: $answer" >&2; return 1 ;; esac
+          }
+          
+          # GET /cluster lists each peer as "id":{"uri":"http://name:6335/"}.
+          members() { grep -oE '"[0-9]+":\{"uri":"[^"]+"' <<<"$1" | sort; }
+          leader() { grep -oE '"leader":[0-9]+' <<<"$1"; }
+          
+          # one_cluster exits with the reason if the peers are not one cluster with one leader.
+          one_cluster() {
+            local cluster peers want count host view
+            cluster=$(request GET "$SERVICE" /cluster) || fail "the client Service does not return the state of the cluster"
+            peers=$(members "$cluster"); want=$(leader "$cluster")
+            [ -n "$want" ] || fail "the cluster has no leader: $cluster"
+            count=$(grep -c . <<<"$peers")
+            [ "$count" -ge "$PEERS" ] || fail "the cluster has $count peers, but $PEERS are expected: $cluster"
+            for host in $(sed -E 's#.*"uri":"https?://([^:/]+).*#\1#' <<<"$peers"); do
+              view=$(request GET "$host" /cluster) || fail "peer $host does not return the state of the cluster"
+              [ "$(members "$view")" = "$peers" ] || fail "peer $host lists different peers: $view"
+              [ "$(leader "$view")" = "$want" ] || fail "peer $host follows a different leader: $view"
+              grep -q '"consensus_thread_status":"working"' <<<"$view" || fail "the consensus thread of peer $host has stopped: $view"
+              echo "ok: $host is one of $count peers, $want"
+            done
+          }
+          
+          if [ "$CLUSTER" = true ]; then
+            # Right after an installation, peers may be joining or electing a leader.
+            until result=$(one_cluster 2>&1); do
+              [ "$SECONDS" -lt "${TIMEOUT:-60}" ] || { echo "$result"; exit 1; }
+              sleep 1
+            done
+            echo "$result"
+          fi
+          
+          collection=helm-test-$RANDOM$RANDOM
+          request PUT "$SERVICE" "/collections/$collection" '{"vectors":{"size":4,"distance":"Dot"}}' >/dev/null || fail "cannot create a collection"
+          trap 'request DELETE "$SERVICE" "/collections/$collection" >/dev/null' EXIT
+          request PUT "$SERVICE" "/collections/$collection/points?wait=true" \
+            '{"points":[{"id":1,"vector":[1,0,0,0],"payload":{"city":"Berlin"}},{"id":2,"vector":[0,1,0,0],"payload":{"city":"London"}}]}' >/dev/null || fail "cannot write points"
+          found=$(request POST "$SERVICE" "/collections/$collection/points/query" '{"query":[0,1,0,0],"limit":1,"with_payload":true}') || fail "cannot search"
+          grep -q '"city":"London"' <<<"$found" || fail "the search returned a different point: $found"
+          echo "ok: wrote two points and found the nearest one"
+          
+          if [ -n "$key" ]; then
+            if key='' request GET "$SERVICE" /collections >/dev/null 2>&1; then fail "the server responds to a request without a key"; fi
+            echo "ok: refused without the key"
+          fi
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - ALL
+        readOnlyRootFilesystem: true
+      resources:
+        limits:
+          memory: 128Mi
+        requests:
+          cpu: 10m
+          memory: 32Mi
+---
+# PodDisruptionBudget/q-qdrant
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: IfHealthyBudget
+  selector:
+    matchLabels:
+      app: "qdrant"
+      app.kubernetes.io/name: "qdrant"
+      app.kubernetes.io/instance: "q"
+---
+# PodDisruptionBudget/q-qdrant-proxy
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -677,37 +807,11 @@ spec:
       app.kubernetes.io/name: qdrant-proxy
       app.kubernetes.io/instance: "q"
 ---
-# templates/proxy-service.yaml
-# For clients of the proxy in the cluster, and for an Ingress and routes.
+# Service/q-qdrant
 apiVersion: v1
 kind: Service
 metadata:
-  name: "q-qdrant-proxy"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant-proxy
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant-proxy
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  
-  
-  selector:
-    app: qdrant-proxy
-    app.kubernetes.io/name: qdrant-proxy
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
----
-# templates/proxy-upstream-service.yaml
-apiVersion: v1
-kind: Service
-metadata:
-  name: "q-qdrant-upstream"
+  name: "q-qdrant"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -718,6 +822,7 @@ metadata:
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
+  type: ClusterIP
   
   
   selector:
@@ -728,7 +833,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/service-clients.yaml
+# Service/q-qdrant-clients
 # The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
 apiVersion: v1
 kind: Service
@@ -755,7 +860,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/service-headless.yaml
+# Service/q-qdrant-headless
 # Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
 apiVersion: v1
 kind: Service
@@ -785,7 +890,7 @@ spec:
     - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
 ---
-# templates/service-loadbalancer.yaml
+# Service/q-qdrant-lb
 # For clients outside the cluster. It requires an API key; see _validate.tpl.
 apiVersion: v1
 kind: Service
@@ -814,11 +919,37 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/service.yaml
+# Service/q-qdrant-proxy
+# For clients of the proxy in the cluster, and for an Ingress and routes.
 apiVersion: v1
 kind: Service
 metadata:
-  name: "q-qdrant"
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-proxy
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-proxy
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  
+  
+  selector:
+    app: qdrant-proxy
+    app.kubernetes.io/name: qdrant-proxy
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-upstream
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-upstream"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -829,7 +960,6 @@ metadata:
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
-  type: ClusterIP
   
   
   selector:
@@ -840,7 +970,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/serviceaccount.yaml
+# ServiceAccount/q-qdrant
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -856,7 +986,7 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
-# templates/statefulset.yaml
+# StatefulSet/q-qdrant
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -1051,165 +1181,35 @@ spec:
             storage: "10Gi"
         volumeMode: Filesystem
 ---
-# templates/test-networkpolicy.yaml
-# The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: "q-qdrant-test"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  podSelector:
-    matchLabels:
-      app: qdrant-test
-      app.kubernetes.io/name: qdrant-test
-      app.kubernetes.io/instance: "q"
-  # Nothing connects to it.
-  policyTypes: [Ingress, Egress]
-  egress:
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-    - to:
-        - podSelector:
-            matchLabels:
-              app: "qdrant"
-              app.kubernetes.io/name: "qdrant"
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
----
-# templates/test-pod.yaml
-# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
-# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
-# curl, and so cannot use TLS.
-apiVersion: v1
-kind: Pod
-metadata:
-  name: q-qdrant-test
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant-test
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant-test
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
-spec:
-  automountServiceAccountToken: false
-  enableServiceLinks: false
-  securityContext:
-    fsGroup: 3000
-    runAsGroup: 2000
-    runAsNonRoot: true
-    runAsUser: 1000
-    seccompProfile:
-      type: RuntimeDefault
-  restartPolicy: Never
-  serviceAccountName: "q-qdrant"
-  containers:
-    - name: test
-      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
-      imagePullPolicy: IfNotPresent
-      env:
-        - name: NAMESPACE
-          valueFrom:
-            fieldRef: {fieldPath: metadata.namespace}
-        - name: SERVICE
-          value: "q-qdrant.$(NAMESPACE).svc.cluster.local"
-        - name: CLUSTER
-          value: "true"
-        - name: PEERS
-          value: "3"
-        - name: API_KEY
-          valueFrom:
-            secretKeyRef: {name: "keys", key: "api-key"}
-      command:
-        - /bin/bash
-        - -c
-        - |
-          set -uo pipefail
-          fail() { echo "FAIL: $*"; exit 1; }
-          
-          # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
-          request() {
-            local method=$1 host=$2 path=$3 body=${4:-} status line answer
-            exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }
-            { printf '%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n' "$method" "$path" "$host"
-              [ -z "$key" ] || printf 'api-key: %s\r\n' "$key"
-              printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"; } >&3
-            read -r -t 30 _ status _ <&3 || { echo "$host: no response to $method $path" >&2; return 1; }
-            while IFS= read -r line <&3 && [ "$line" != $'\r' ]; do :; done
-            answer=$(cat <&3); exec 3>&-
-            printf '%s' "$answer"
-            case $status in 2*) ;; *) echo "$method $path at $host: status $status: $answer" >&2; return 1 ;; esac
-          }
-          
-          # GET /cluster lists each peer as "id":{"uri":"http://name:6335/"}.
-          members() { grep -oE '"[0-9]+":\{"uri":"[^"]+"' <<<"$1" | sort; }
-          leader() { grep -oE '"leader":[0-9]+' <<<"$1"; }
-          
-          # one_cluster exits with the reason if the peers are not one cluster with one leader.
-          one_cluster() {
-            local cluster peers want count host view
-            cluster=$(request GET "$SERVICE" /cluster) || fail "the client Service does not return the state of the cluster"
-            peers=$(members "$cluster"); want=$(leader "$cluster")
-            [ -n "$want" ] || fail "the cluster has no leader: $cluster"
-            count=$(grep -c . <<<"$peers")
-            [ "$count" -ge "$PEERS" ] || fail "the cluster has $count peers, but $PEERS are expected: $cluster"
-            for host in $(sed -E 's#.*"uri":"https?://([^:/]+).*#\1#' <<<"$peers"); do
-              view=$(request GET "$host" /cluster) || fail "peer $host does not return the state of the cluster"
-              [ "$(members "$view")" = "$peers" ] || fail "peer $host lists different peers: $view"
-              [ "$(leader "$view")" = "$want" ] || fail "peer $host follows a different leader: $view"
-              grep -q '"consensus_thread_status":"working"' <<<"$view" || fail "the consensus thread of peer $host has stopped: $view"
-              echo "ok: $host is one of $count peers, $want"
-            done
-          }
-          
-          if [ "$CLUSTER" = true ]; then
-            # Right after an installation, peers may be joining or electing a leader.
-            until result=$(one_cluster 2>&1); do
-              [ "$SECONDS" -lt "${TIMEOUT:-60}" ] || { echo "$result"; exit 1; }
-              sleep 1
-            done
-            echo "$result"
-          fi
-          
-          collection=helm-test-$RANDOM$RANDOM
-          request PUT "$SERVICE" "/collections/$collection" '{"vectors":{"size":4,"distance":"Dot"}}' >/dev/null || fail "cannot create a collection"
-          trap 'request DELETE "$SERVICE" "/collections/$collection" >/dev/null' EXIT
-          request PUT "$SERVICE" "/collections/$collection/points?wait=true" \
-            '{"points":[{"id":1,"vector":[1,0,0,0],"payload":{"city":"Berlin"}},{"id":2,"vector":[0,1,0,0],"payload":{"city":"London"}}]}' >/dev/null || fail "cannot write points"
-          found=$(request POST "$SERVICE" "/collections/$collection/points/query" '{"query":[0,1,0,0],"limit":1,"with_payload":true}') || fail "cannot search"
-          grep -q '"city":"London"' <<<"$found" || fail "the search returned a different point: $found"
-          echo "ok: wrote two points and found the nearest one"
-          
-          if [ -n "$key" ]; then
-            if key='' request GET "$SERVICE" /collections >/dev/null 2>&1; then fail "the server responds to a request without a key"; fi
-            echo "ok: refused without the key"
-          fi
-      securityContext:
-        allowPrivilegeEscalation: false
-        capabilities:
-          drop:
-          - ALL
-        readOnlyRootFilesystem: true
-      resources:
-        limits:
-          memory: 128Mi
-        requests:
-          cpu: 10m
-          memory: 32Mi
+# templates/NOTES.txt
+Qdrant 1.19.2 as release q in namespace qdrant-test:
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
+
+Connect (docs/connect.md has a program for each language)
+  in the cluster   q-qdrant-proxy.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
+  from here        kubectl -n qdrant-test port-forward service/q-qdrant-proxy 6333 6334
+  dashboard        https://localhost:6333/dashboard (with the port-forward above)
+  from outside     kubectl -n qdrant-test get service q-qdrant-lb
+  API key          kubectl -n qdrant-test get secret keys -o go-template='{{index .data "api-key" | base64decode}}'
+
+Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
+Test it            helm test q -n qdrant-test
+
+Clients that can connect (networkPolicy.clients)
+  - podSelector: {}
+
+Protections that are off
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
+  - volume snapshots (volumeSnapshots.enabled)
+  - backups: a deleted collection is gone for good (backup.enabled)
+  - audit log (audit.enabled)
+  - alerts (metrics.prometheusRule.enabled)
+  - limits on requests (strictMode)
+  - quotas: the server accepts writes until its volume is full (quotas.enabled)
+
+If a pod does not become ready
+  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
+  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc

@@ -1,51 +1,5 @@
 ---
-# templates/NOTES.txt
-Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 peers, new collections keep 3 copies of each shard, and a write needs 2.
-
-Connect (docs/connect.md has a program for each language)
-  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
-  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
-                   unless the certificate names localhost: curl --cacert ca.crt --resolve q-qdrant:6333:127.0.0.1 https://q-qdrant:6333
-  CA               kubectl -n qdrant-test get secret qdrant-tls -o go-template='{{index .data "ca.crt" | base64decode}}' > ca.crt
-  dashboard        https://localhost:6333/dashboard (with the port-forward above)
-  from outside     kubectl -n qdrant-test get service q-qdrant-lb
-  API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
-
-Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
-Test it            helm test q -n qdrant-test   (not available with TLS: the image has no TLS client)
-
-Clients that can connect (networkPolicy.clients)
-  - ipBlock:
-      cidr: 192.0.2.0/24
-
-WARNING: without shepherd, a renewed certificate needs a restart, or gRPC and the peers keep the old one until it expires:
-  kubectl -n qdrant-test rollout restart statefulset/q-qdrant
-
-WARNING: the backend of the routes accepts only TLS, and a gateway sends plain text without a BackendTLSPolicy (gateway.backendTLSPolicy.enabled).
-
-WARNING: the Ingress would send plain text to a backend that accepts only TLS. Set ingress.serviceAnnotations or ingress.annotations (docs/connect.md).
-
-WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
-  Set that label in metrics.serviceMonitor.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
-
-Protections that are off
-  - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
-  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
-  - volume snapshots (volumeSnapshots.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled)
-  - audit log (audit.enabled)
-  - alerts (metrics.prometheusRule.enabled)
-  - limits on requests (strictMode)
-  - quotas: the server accepts writes until its volume is full (quotas.enabled)
-
-If a pod does not become ready
-  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
-  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
----
-# templates/configmap.yaml
+# ConfigMap/q-qdrant
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -122,7 +76,7 @@ data:
   start-with-shepherd.sh: |
     THE START SCRIPT
 ---
-# templates/grpcroute.yaml
+# GRPCRoute/q-qdrant
 apiVersion: gateway.networking.k8s.io/v1
 kind: GRPCRoute
 metadata:
@@ -146,7 +100,7 @@ spec:
         - name: "q-qdrant"
           port: 6334
 ---
-# templates/httproute.yaml
+# HTTPRoute/q-qdrant
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
@@ -170,8 +124,7 @@ spec:
         - name: "q-qdrant"
           port: 6333
 ---
-# templates/ingress.yaml
----
+# Ingress/q-qdrant
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -203,7 +156,7 @@ spec:
                 port:
                   name: "http"
 ---
-# templates/networkpolicy.yaml
+# NetworkPolicy/q-qdrant
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -269,7 +222,7 @@ spec:
         - {port: 6333, protocol: TCP}
         - {port: 6335, protocol: TCP}
 ---
-# templates/pdb.yaml
+# PodDisruptionBudget/q-qdrant
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -292,7 +245,34 @@ spec:
       app.kubernetes.io/name: "qdrant"
       app.kubernetes.io/instance: "q"
 ---
-# templates/service-clients.yaml
+# Service/q-qdrant
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  type: ClusterIP
+  
+  ipFamilyPolicy: PreferDualStack
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP, appProtocol: "kubernetes.io/h2c"}
+---
+# Service/q-qdrant-clients
 # The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
 apiVersion: v1
 kind: Service
@@ -320,7 +300,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP, appProtocol: "kubernetes.io/h2c"}
 ---
-# templates/service-headless.yaml
+# Service/q-qdrant-headless
 # Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
 apiVersion: v1
 kind: Service
@@ -352,7 +332,7 @@ spec:
     - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
 ---
-# templates/service-loadbalancer.yaml
+# Service/q-qdrant-lb
 # For clients outside the cluster. It requires an API key; see _validate.tpl.
 apiVersion: v1
 kind: Service
@@ -384,34 +364,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP, appProtocol: "kubernetes.io/h2c"}
 ---
-# templates/service.yaml
-apiVersion: v1
-kind: Service
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  type: ClusterIP
-  
-  ipFamilyPolicy: PreferDualStack
-  
-  selector:
-    app: "qdrant"
-    app.kubernetes.io/name: "qdrant"
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP, appProtocol: "kubernetes.io/h2c"}
----
-# templates/serviceaccount.yaml
+# ServiceAccount/q-qdrant
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -427,7 +380,7 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
-# templates/servicemonitor.yaml
+# ServiceMonitor/q-qdrant
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -465,7 +418,7 @@ spec:
         - {action: replace, sourceLabels: [exported_endpoint], regex: (.+), targetLabel: endpoint}
         - {action: replace, sourceLabels: [exported_pod], regex: (.+), targetLabel: pod}
 ---
-# templates/statefulset.yaml
+# StatefulSet/q-qdrant
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -663,3 +616,49 @@ spec:
           requests:
             storage: "10Gi"
         volumeMode: Filesystem
+---
+# templates/NOTES.txt
+Qdrant 1.19.2 as release q in namespace qdrant-test:
+3 peers, new collections keep 3 copies of each shard, and a write needs 2.
+
+Connect (docs/connect.md has a program for each language)
+  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
+  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+                   unless the certificate names localhost: curl --cacert ca.crt --resolve q-qdrant:6333:127.0.0.1 https://q-qdrant:6333
+  CA               kubectl -n qdrant-test get secret qdrant-tls -o go-template='{{index .data "ca.crt" | base64decode}}' > ca.crt
+  dashboard        https://localhost:6333/dashboard (with the port-forward above)
+  from outside     kubectl -n qdrant-test get service q-qdrant-lb
+  API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
+
+Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
+Test it            helm test q -n qdrant-test   (not available with TLS: the image has no TLS client)
+
+Clients that can connect (networkPolicy.clients)
+  - ipBlock:
+      cidr: 192.0.2.0/24
+
+WARNING: without shepherd, a renewed certificate needs a restart, or gRPC and the peers keep the old one until it expires:
+  kubectl -n qdrant-test rollout restart statefulset/q-qdrant
+
+WARNING: the backend of the routes accepts only TLS, and a gateway sends plain text without a BackendTLSPolicy (gateway.backendTLSPolicy.enabled).
+
+WARNING: the Ingress would send plain text to a backend that accepts only TLS. Set ingress.serviceAnnotations or ingress.annotations (docs/connect.md).
+
+WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
+  Set that label in metrics.serviceMonitor.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
+
+Protections that are off
+  - shepherd: rolling updates do not wait for shards, a pod that leaves takes its shards with it, a new pod receives none, and a lost volume is not replaced (shepherd.enabled)
+  - spare replicas: a new collection that asks for two replicas refuses writes while a pod restarts, unless it sets write_consistency_factor to 1 (collection.spareReplicas, with shepherd)
+  - volume snapshots (volumeSnapshots.enabled)
+  - backups: a deleted collection is gone for good (backup.enabled)
+  - audit log (audit.enabled)
+  - alerts (metrics.prometheusRule.enabled)
+  - limits on requests (strictMode)
+  - quotas: the server accepts writes until its volume is full (quotas.enabled)
+
+If a pod does not become ready
+  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
+  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc

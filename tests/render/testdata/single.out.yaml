@@ -1,38 +1,5 @@
 ---
-# templates/NOTES.txt
-Qdrant 1.19.2 as release q in namespace qdrant-test:
-1 peer, new collections keep 1 copy of each shard.
-
-Connect (docs/connect.md has a program for each language)
-  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
-  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
-  dashboard        http://localhost:6333/dashboard (with the port-forward above)
-
-Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
-Test it            helm test q -n qdrant-test
-
-Protections that are off
-  - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
-  - network policy: any pod can connect to the port of the peers (networkPolicy.enabled)
-  - disruption budget: node drains can evict all peers at the same time (podDisruptionBudget.enabled)
-  - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
-  - copies: the shards of a pod are lost with its volume, and unavailable while it is down without temporary replicas (collection.replicationFactor)
-  - spread: all peers can run on the same host (podAntiAffinity)
-  - volume snapshots (volumeSnapshots.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled)
-  - audit log (audit.enabled)
-  - alerts (metrics.prometheusRule.enabled)
-  - limits on requests (strictMode)
-  - quotas: the server accepts writes until its volume is full (quotas.enabled)
-
-If a pod does not become ready
-  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
-  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
----
-# templates/configmap.yaml
+# ConfigMap/q-qdrant
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -102,7 +69,157 @@ data:
   start-with-shepherd.sh: |
     THE START SCRIPT
 ---
-# templates/service-clients.yaml
+# Pod/q-qdrant-test
+# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
+# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
+# curl, and so cannot use TLS.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: q-qdrant-test
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-test
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-test
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    fsGroup: 3000
+    runAsGroup: 2000
+    runAsNonRoot: true
+    runAsUser: 1000
+    seccompProfile:
+      type: RuntimeDefault
+  restartPolicy: Never
+  serviceAccountName: "default"
+  containers:
+    - name: test
+      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
+      imagePullPolicy: IfNotPresent
+      env:
+        - name: NAMESPACE
+          valueFrom:
+            fieldRef: {fieldPath: metadata.namespace}
+        - name: SERVICE
+          value: "q-qdrant.$(NAMESPACE).svc.cluster.local"
+        - name: CLUSTER
+          value: "false"
+        - name: PEERS
+          value: "1"
+      command:
+        - /bin/bash
+        - -c
+        - |
+          set -uo pipefail
+          fail() { echo "FAIL: $*"; exit 1; }
+          
+          # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
+          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
+          request() {
+            local method=$1 host=$2 path=$3 body=${4:-} status line answer
+            exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }
+            { printf '%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n' "$method" "$path" "$host"
+              [ -z "$key" ] || printf 'api-key: %s\r\n' "$key"
+              printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"; } >&3
+            read -r -t 30 _ status _ <&3 || { echo "$host: no response to $method $path" >&2; return 1; }
+            while IFS= read -r line <&3 && [ "$line" != $'\r' ]; do :; done
+            answer=$(cat <&3); exec 3>&-
+            printf '%s' "$answer"
+            case $status in 2*) ;; *) echo "$method $path at $host: status $status: $answer" >&2; return 1 ;; esac
+          }
+          
+          # GET /cluster lists each peer as "id":{"uri":"http://name:6335/"}.
+          members() { grep -oE '"[0-9]+":\{"uri":"[^"]+"' <<<"$1" | sort; }
+          leader() { grep -oE '"leader":[0-9]+' <<<"$1"; }
+          
+          # one_cluster exits with the reason if the peers are not one cluster with one leader.
+          one_cluster() {
+            local cluster peers want count host view
+            cluster=$(request GET "$SERVICE" /cluster) || fail "the client Service does not return the state of the cluster"
+            peers=$(members "$cluster"); want=$(leader "$cluster")
+            [ -n "$want" ] || fail "the cluster has no leader: $cluster"
+            count=$(grep -c . <<<"$peers")
+            [ "$count" -ge "$PEERS" ] || fail "the cluster has $count peers, but $PEERS are expected: $cluster"
+            for host in $(sed -E 's#.*"uri":"https?://([^:/]+).*#\1#' <<<"$peers"); do
+              view=$(request GET "$host" /cluster) || fail "peer $host does not return the state of the cluster"
+              [ "$(members "$view")" = "$peers" ] || fail "peer $host lists different peers: $view"
+              [ "$(leader "$view")" = "$want" ] || fail "peer $host follows a different leader: $view"
+              grep -q '"consensus_thread_status":"working"' <<<"$view" || fail "the consensus thread of peer $host has stopped: $view"
+              echo "ok: $host is one of $count peers, $want"
+            done
+          }
+          
+          if [ "$CLUSTER" = true ]; then
+            # Right after an installation, peers may be joining or electing a leader.
+            until result=$(one_cluster 2>&1); do
+              [ "$SECONDS" -lt "${TIMEOUT:-60}" ] || { echo "$result"; exit 1; }
+              sleep 1
+            done
+            echo "$result"
+          fi
+          
+          collection=helm-test-$RANDOM$RANDOM
+          request PUT "$SERVICE" "/collections/$collection" '{"vectors":{"size":4,"distance":"Dot"}}' >/dev/null || fail "cannot create a collection"
+          trap 'request DELETE "$SERVICE" "/collections/$collection" >/dev/null' EXIT
+          request PUT "$SERVICE" "/collections/$collection/points?wait=true" \
+            '{"points":[{"id":1,"vector":[1,0,0,0],"payload":{"city":"Berlin"}},{"id":2,"vector":[0,1,0,0],"payload":{"city":"London"}}]}' >/dev/null || fail "cannot write points"
+          found=$(request POST "$SERVICE" "/collections/$collection/points/query" '{"query":[0,1,0,0],"limit":1,"with_payload":true}') || fail "cannot search"
+          grep -q '"city":"London"' <<<"$found" || fail "the search returned a different point: $found"
+          echo "ok: wrote two points and found the nearest one"
+          
+          if [ -n "$key" ]; then
+            if key='' request GET "$SERVICE" /collections >/dev/null 2>&1; then fail "the server responds to a request without a key"; fi
+            echo "ok: refused without the key"
+          fi
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - ALL
+        readOnlyRootFilesystem: true
+      resources:
+        limits:
+          memory: 128Mi
+        requests:
+          cpu: 10m
+          memory: 32Mi
+---
+# Service/q-qdrant
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  type: ClusterIP
+  
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-clients
 # The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
 apiVersion: v1
 kind: Service
@@ -129,7 +246,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/service-headless.yaml
+# Service/q-qdrant-headless
 # Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
 apiVersion: v1
 kind: Service
@@ -157,33 +274,7 @@ spec:
     - {name: http, port: 6333, targetPort: http, protocol: TCP}
     - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
-# templates/service.yaml
-apiVersion: v1
-kind: Service
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  type: ClusterIP
-  
-  
-  selector:
-    app: "qdrant"
-    app.kubernetes.io/name: "qdrant"
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
----
-# templates/statefulset.yaml
+# StatefulSet/q-qdrant
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -327,126 +418,35 @@ spec:
             storage: "10Gi"
         volumeMode: Filesystem
 ---
-# templates/test-pod.yaml
-# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
-# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
-# curl, and so cannot use TLS.
-apiVersion: v1
-kind: Pod
-metadata:
-  name: q-qdrant-test
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant-test
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant-test
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
-spec:
-  automountServiceAccountToken: false
-  enableServiceLinks: false
-  securityContext:
-    fsGroup: 3000
-    runAsGroup: 2000
-    runAsNonRoot: true
-    runAsUser: 1000
-    seccompProfile:
-      type: RuntimeDefault
-  restartPolicy: Never
-  serviceAccountName: "default"
-  containers:
-    - name: test
-      image: docker.io/qdrant/qdrant:v1.19.2-unprivileged
-      imagePullPolicy: IfNotPresent
-      env:
-        - name: NAMESPACE
-          valueFrom:
-            fieldRef: {fieldPath: metadata.namespace}
-        - name: SERVICE
-          value: "q-qdrant.$(NAMESPACE).svc.cluster.local"
-        - name: CLUSTER
-          value: "false"
-        - name: PEERS
-          value: "1"
-      command:
-        - /bin/bash
-        - -c
-        - |
-          set -uo pipefail
-          fail() { echo "FAIL: $*"; exit 1; }
-          
-          # request METHOD HOST PATH [BODY] prints the response body. It fails if the status is not 2xx.
-          IFS=$' \t\r' read -r key <<<"${API_KEY:-}" # without the line feed that a Secret may end in
-          request() {
-            local method=$1 host=$2 path=$3 body=${4:-} status line answer
-            exec 3<>"/dev/tcp/$host/6333" || { echo "$host does not respond on port 6333" >&2; return 1; }
-            { printf '%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n' "$method" "$path" "$host"
-              [ -z "$key" ] || printf 'api-key: %s\r\n' "$key"
-              printf 'Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "${#body}" "$body"; } >&3
-            read -r -t 30 _ status _ <&3 || { echo "$host: no response to $method $path" >&2; return 1; }
-            while IFS= read -r line <&3 && [ "$line" != $'\r' ]; do :; done
-            answer=$(cat <&3); exec 3>&-
-            printf '%s' "$answer"
-            case $status in 2*) ;; *) echo "$method $path at $host: status $status: $answer" >&2; return 1 ;; esac
-          }
-          
-          # GET /cluster lists each peer as "id":{"uri":"http://name:6335/"}.
-          members() { grep -oE '"[0-9]+":\{"uri":"[^"]+"' <<<"$1" | sort; }
-          leader() { grep -oE '"leader":[0-9]+' <<<"$1"; }
-          
-          # one_cluster exits with the reason if the peers are not one cluster with one leader.
-          one_cluster() {
-            local cluster peers want count host view
-            cluster=$(request GET "$SERVICE" /cluster) || fail "the client Service does not return the state of the cluster"
-            peers=$(members "$cluster"); want=$(leader "$cluster")
-            [ -n "$want" ] || fail "the cluster has no leader: $cluster"
-            count=$(grep -c . <<<"$peers")
-            [ "$count" -ge "$PEERS" ] || fail "the cluster has $count peers, but $PEERS are expected: $cluster"
-            for host in $(sed -E 's#.*"uri":"https?://([^:/]+).*#\1#' <<<"$peers"); do
-              view=$(request GET "$host" /cluster) || fail "peer $host does not return the state of the cluster"
-              [ "$(members "$view")" = "$peers" ] || fail "peer $host lists different peers: $view"
-              [ "$(leader "$view")" = "$want" ] || fail "peer $host follows a different leader: $view"
-              grep -q '"consensus_thread_status":"working"' <<<"$view" || fail "the consensus thread of peer $host has stopped: $view"
-              echo "ok: $host is one of $count peers, $want"
-            done
-          }
-          
-          if [ "$CLUSTER" = true ]; then
-            # Right after an installation, peers may be joining or electing a leader.
-            until result=$(one_cluster 2>&1); do
-              [ "$SECONDS" -lt "${TIMEOUT:-60}" ] || { echo "$result"; exit 1; }
-              sleep 1
-            done
-            echo "$result"
-          fi
-          
-          collection=helm-test-$RANDOM$RANDOM
-          request PUT "$SERVICE" "/collections/$collection" '{"vectors":{"size":4,"distance":"Dot"}}' >/dev/null || fail "cannot create a collection"
-          trap 'request DELETE "$SERVICE" "/collections/$collection" >/dev/null' EXIT
-          request PUT "$SERVICE" "/collections/$collection/points?wait=true" \
-            '{"points":[{"id":1,"vector":[1,0,0,0],"payload":{"city":"Berlin"}},{"id":2,"vector":[0,1,0,0],"payload":{"city":"London"}}]}' >/dev/null || fail "cannot write points"
-          found=$(request POST "$SERVICE" "/collections/$collection/points/query" '{"query":[0,1,0,0],"limit":1,"with_payload":true}') || fail "cannot search"
-          grep -q '"city":"London"' <<<"$found" || fail "the search returned a different point: $found"
-          echo "ok: wrote two points and found the nearest one"
-          
-          if [ -n "$key" ]; then
-            if key='' request GET "$SERVICE" /collections >/dev/null 2>&1; then fail "the server responds to a request without a key"; fi
-            echo "ok: refused without the key"
-          fi
-      securityContext:
-        allowPrivilegeEscalation: false
-        capabilities:
-          drop:
-          - ALL
-        readOnlyRootFilesystem: true
-      resources:
-        limits:
-          memory: 128Mi
-        requests:
-          cpu: 10m
-          memory: 32Mi
+# templates/NOTES.txt
+Qdrant 1.19.2 as release q in namespace qdrant-test:
+1 peer, new collections keep 1 copy of each shard.
+
+Connect (docs/connect.md has a program for each language)
+  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
+  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+  dashboard        http://localhost:6333/dashboard (with the port-forward above)
+
+Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
+Test it            helm test q -n qdrant-test
+
+Protections that are off
+  - API key: everyone who can reach the server can read, write and delete (auth.existingSecret)
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - network policy: any pod can connect to the port of the peers (networkPolicy.enabled)
+  - disruption budget: node drains can evict all peers at the same time (podDisruptionBudget.enabled)
+  - majority: with fewer than three peers, the loss of one blocks changes to collections (replicas)
+  - copies: the shards of a pod are lost with its volume, and unavailable while it is down without temporary replicas (collection.replicationFactor)
+  - spread: all peers can run on the same host (podAntiAffinity)
+  - volume snapshots (volumeSnapshots.enabled)
+  - backups: a deleted collection is gone for good (backup.enabled)
+  - audit log (audit.enabled)
+  - alerts (metrics.prometheusRule.enabled)
+  - limits on requests (strictMode)
+  - quotas: the server accepts writes until its volume is full (quotas.enabled)
+
+If a pod does not become ready
+  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
+  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc

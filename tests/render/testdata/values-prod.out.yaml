@@ -1,41 +1,5 @@
 ---
-# templates/NOTES.txt
-Qdrant 1.19.2 as release q in namespace qdrant-test:
-3 to 10 peers (autoscaled), new collections keep 3 copies of each shard, and a write needs 2.
-
-Connect (docs/connect.md has a program for each language)
-  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
-  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
-  dashboard        http://localhost:6333/dashboard (with the port-forward above)
-  API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
-
-Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
-Test it            helm test q -n qdrant-test
-Cluster status     kubectl -n qdrant-test exec deploy/q-shepherd -- /shepherd status
-Preview scaling    kubectl -n qdrant-test exec deploy/q-shepherd -- /shepherd plan --replicas 4
-
-A search without hnsw_ef keeps 1024 candidates, which is slow: send one, or take the lighter graph (docs/operations/indexing.md).
-
-Clients that can connect (networkPolicy.clients)
-  - podSelector:
-      matchLabels:
-        qdrant-client: "true"
-
-WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
-  Set that label in metrics.serviceMonitor.labels and metrics.prometheusRule.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
-
-Protections that are off
-  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
-  - volume snapshots (volumeSnapshots.enabled)
-  - backups: a deleted collection is gone for good (backup.enabled)
-
-If a pod does not become ready
-  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
-  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
-  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
----
-# templates/configmap.yaml
+# ConfigMap/q-qdrant
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -124,7 +88,7 @@ data:
   start-with-shepherd.sh: |
     THE START SCRIPT
 ---
-# templates/dashboard-configmap.yaml
+# ConfigMap/q-qdrant-dashboards
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -143,14 +107,14 @@ data:
   qdrant-test.q-qdrant.qdrant-overview.json: |
     THE CONTENT OF dashboards/qdrant-overview.json
 ---
-# templates/growth-job.yaml
----
-# Gives the StatefulSet the sizes and classes of this revision's claim templates, which Kubernetes does not let Helm change.
-# It fails if the claims cannot follow. It is the last hook, because claims that have grown cannot go back.
-apiVersion: batch/v1
-kind: Job
+# ConfigMap/q-shepherd
+# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
+# set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
+# `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
+apiVersion: v1
+kind: ConfigMap
 metadata:
-  name: "q-qdrant-upgrade"
+  name: "q-shepherd"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -160,21 +124,40 @@ metadata:
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: pre-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
-    helm.sh/hook-weight: "100"
+---
+# Deployment/q-shepherd
+# The component that changes the cluster. To see its state, run
+# `kubectl exec deploy/q-shepherd -- /shepherd status`.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "q-shepherd"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-shepherd
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-shepherd
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
 spec:
-  # shepherd repeats what can fail for a moment.
-  backoffLimit: 0
-  activeDeadlineSeconds: 600
+  replicas: 1
+  # Only the holder of the Lease acts, so a new pod can start while the old one still runs.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  selector:
+    matchLabels:
+      app: qdrant-shepherd
+      app.kubernetes.io/name: qdrant-shepherd
+      app.kubernetes.io/instance: "q"
   template:
     metadata:
       labels:
-        app: qdrant-growth
+        app: qdrant-shepherd
         app.kubernetes.io/instance: q
-        app.kubernetes.io/name: qdrant-growth
+        app.kubernetes.io/name: qdrant-shepherd
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -185,27 +168,63 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
-      restartPolicy: Never
-      serviceAccountName: "q-qdrant-growth"
-      # Once it has deleted the StatefulSet, it creates the next one also after a signal.
-      terminationGracePeriodSeconds: 130
+      serviceAccountName: "q-shepherd"
+      terminationGracePeriodSeconds: 30
       containers:
-        - name: claim-templates
+        - name: tend
           image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
           imagePullPolicy: IfNotPresent
-          args: [claim-templates]
+          args: [tend]
           env:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+            - {name: SHEPHERD_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
-            - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:200Gi:qdrant-fast,qdrant-snapshots:100Gi:qdrant-fast"}
-            - {name: SHEPHERD_REPLICAS, value: "1"}
-            - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "false"}
+            - {name: SHEPHERD_DOMAIN, value: "q-qdrant-headless.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
+            - {name: SHEPHERD_SCHEME, value: "http"}
+            - {name: SHEPHERD_P2P_SCHEME, value: "http"}
+            - {name: SHEPHERD_API_KEY_FILE, value: /qdrant/keys/api-key}
+            - {name: SHEPHERD_ALT_API_KEY_FILE, value: /qdrant/keys/alt-api-key}
+            - {name: SHEPHERD_REPLICAS_LIMIT, value: "100"}
+            - {name: SHEPHERD_LEASE, value: "q-qdrant-stop"}
+            - {name: SHEPHERD_LOG_LEVEL, value: "info"}
+            - {name: SHEPHERD_LEADER_LEASE, value: "q-shepherd"}
+            - {name: SHEPHERD_AUTOSCALED, value: "true"}
+            - {name: SHEPHERD_STATE_CONFIGMAP, value: "q-shepherd"}
+            - {name: SHEPHERD_INTERVAL, value: 3s}
+            - {name: SHEPHERD_CONFIRM, value: "3"}
+            - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: "2"}
+            - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: "3"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
+            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
+            - {name: SHEPHERD_STRATEGY, value: "count"}
+            - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
+            - {name: SHEPHERD_READ_NODES, value: "false"}
+            - {name: SHEPHERD_TEMPORARY_REPLICAS_BYTES, value: "256Mi"}
+            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "6"}
+            - {name: SHEPHERD_REPAIR_TRANSFERS, value: "true"}
+            - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":90}"}
+            - {name: SHEPHERD_GROW, value: "true"}
+            - {name: SHEPHERD_RESIZE_RESTART_AFTER, value: 300s}
+            - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: "false"}
+          ports:
+            - {name: shepherd, containerPort: 6338, protocol: TCP}
+          livenessProbe:
+            httpGet: {path: /healthz, port: shepherd}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /healthz, port: shepherd}
+            periodSeconds: 5
+            timeoutSeconds: 3
           resources:
             limits:
-              memory: 128Mi
+              memory: 256Mi
             requests:
-              cpu: 10m
-              memory: 32Mi
+              cpu: 20m
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -214,6 +233,7 @@ spec:
             readOnlyRootFilesystem: true
           volumeMounts:
             - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            - {name: shepherd-keys, mountPath: /qdrant/keys, readOnly: true}
       volumes:
         - name: shepherd-token
           projected:
@@ -224,7 +244,63 @@ spec:
                   items: [{key: ca.crt, path: ca.crt}]
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+        - name: shepherd-keys
+          projected:
+            defaultMode: 0444
+            sources:
+              - secret:
+                  name: "qdrant-keys"
+                  items: [{key: "api-key", path: api-key}]
+              - secret:
+                  name: "qdrant-keys"
+                  items: [{key: "alt-api-key", path: alt-api-key}]
+                  optional: true
 ---
+# HorizontalPodAutoscaler/q-qdrant
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  scaleTargetRef:
+    apiVersion: apps/v1
+    kind: StatefulSet
+    name: "q-qdrant"
+  minReplicas: 3
+  maxReplicas: 10
+  # Measure the server container only, because the other containers do not reflect its load.
+  metrics:
+    - type: ContainerResource
+      containerResource:
+        name: cpu
+        container: qdrant
+        target:
+          type: AverageValue
+          averageValue: 2800m
+  behavior:
+    scaleDown:
+      policies:
+      - periodSeconds: 900
+        type: Pods
+        value: 1
+      stabilizationWindowSeconds: 1800
+    scaleUp:
+      policies:
+      - periodSeconds: 300
+        type: Pods
+        value: 1
+      stabilizationWindowSeconds: 120
+---
+# Job/q-qdrant-rollback
 # Gives the StatefulSet the sizes and classes of this revision's claim templates, which Kubernetes does not let Helm change.
 # It fails if the claims cannot follow. It is the last hook, because claims that have grown cannot go back.
 apiVersion: batch/v1
@@ -305,12 +381,13 @@ spec:
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
 ---
-# templates/growth-networkpolicy.yaml
-# The jobs only call the API server. In a namespace that denies everything else by default, they need this policy.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# Job/q-qdrant-upgrade
+# Gives the StatefulSet the sizes and classes of this revision's claim templates, which Kubernetes does not let Helm change.
+# It fails if the claims cannot follow. It is the last hook, because claims that have grown cannot go back.
+apiVersion: batch/v1
+kind: Job
 metadata:
-  name: "q-qdrant-growth"
+  name: "q-qdrant-upgrade"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -321,32 +398,77 @@ metadata:
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-weight: "-10"
+    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-weight: "100"
 spec:
-  podSelector:
-    matchLabels:
-      app: qdrant-growth
-      app.kubernetes.io/name: qdrant-growth
-      app.kubernetes.io/instance: "q"
-  # Nothing connects to it.
-  policyTypes: [Ingress, Egress]
-  egress:
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-    - ports:
-        - {port: 443, protocol: TCP}
-        - {port: 6443, protocol: TCP}
-        - {port: 8443, protocol: TCP}
-        - {port: 16443, protocol: TCP}
+  # shepherd repeats what can fail for a moment.
+  backoffLimit: 0
+  activeDeadlineSeconds: 600
+  template:
+    metadata:
+      labels:
+        app: qdrant-growth
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/name: qdrant-growth
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 3000
+        runAsGroup: 2000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: Never
+      serviceAccountName: "q-qdrant-growth"
+      # Once it has deleted the StatefulSet, it creates the next one also after a signal.
+      terminationGracePeriodSeconds: 130
+      containers:
+        - name: claim-templates
+          image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
+          imagePullPolicy: IfNotPresent
+          args: [claim-templates]
+          env:
+            - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
+            - {name: SHEPHERD_TEMPLATES, value: "qdrant-storage:200Gi:qdrant-fast,qdrant-snapshots:100Gi:qdrant-fast"}
+            - {name: SHEPHERD_REPLICAS, value: "1"}
+            - {name: SHEPHERD_NEW_CLAIMS_ONLY, value: "false"}
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+      volumes:
+        - name: shepherd-token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3600}
+              - configMap:
+                  name: kube-root-ca.crt
+                  items: [{key: ca.crt, path: ca.crt}]
+              - downwardAPI:
+                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
 ---
-# templates/growth-role.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+# Lease/q-qdrant-stop
+# The stop permit, which lets one pod stop at a time. The chart creates it, so that pods need no permission to create
+# Leases.
+apiVersion: coordination.k8s.io/v1
+kind: Lease
 metadata:
-  name: "q-qdrant-growth"
+  name: "q-qdrant-stop"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -356,338 +478,13 @@ metadata:
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-weight: "-10"
-rules:
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    resourceNames: ["q-qdrant"]
-    verbs: [get, patch, delete]
-  # RBAC cannot limit `create` to a name.
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [create]
-  # Of a Role, this is its own namespace alone.
-  - apiGroups: [""]
-    resources: [namespaces]
-    verbs: [get]
-  - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims, resourcequotas]
-    verbs: [list]
-  # For dry runs, which show whether a claim can grow.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    resourceNames:
-      
-      - qdrant-storage-q-qdrant-0
-      - qdrant-storage-q-qdrant-1
-      - qdrant-storage-q-qdrant-2
-      - qdrant-storage-q-qdrant-3
-      - qdrant-storage-q-qdrant-4
-      - qdrant-storage-q-qdrant-5
-      - qdrant-storage-q-qdrant-6
-      - qdrant-storage-q-qdrant-7
-      - qdrant-storage-q-qdrant-8
-      - qdrant-storage-q-qdrant-9
-      - qdrant-storage-q-qdrant-10
-      - qdrant-storage-q-qdrant-11
-      - qdrant-storage-q-qdrant-12
-      - qdrant-storage-q-qdrant-13
-      - qdrant-storage-q-qdrant-14
-      - qdrant-storage-q-qdrant-15
-      - qdrant-storage-q-qdrant-16
-      - qdrant-storage-q-qdrant-17
-      - qdrant-storage-q-qdrant-18
-      - qdrant-storage-q-qdrant-19
-      - qdrant-storage-q-qdrant-20
-      - qdrant-storage-q-qdrant-21
-      - qdrant-storage-q-qdrant-22
-      - qdrant-storage-q-qdrant-23
-      - qdrant-storage-q-qdrant-24
-      - qdrant-storage-q-qdrant-25
-      - qdrant-storage-q-qdrant-26
-      - qdrant-storage-q-qdrant-27
-      - qdrant-storage-q-qdrant-28
-      - qdrant-storage-q-qdrant-29
-      - qdrant-storage-q-qdrant-30
-      - qdrant-storage-q-qdrant-31
-      - qdrant-storage-q-qdrant-32
-      - qdrant-storage-q-qdrant-33
-      - qdrant-storage-q-qdrant-34
-      - qdrant-storage-q-qdrant-35
-      - qdrant-storage-q-qdrant-36
-      - qdrant-storage-q-qdrant-37
-      - qdrant-storage-q-qdrant-38
-      - qdrant-storage-q-qdrant-39
-      - qdrant-storage-q-qdrant-40
-      - qdrant-storage-q-qdrant-41
-      - qdrant-storage-q-qdrant-42
-      - qdrant-storage-q-qdrant-43
-      - qdrant-storage-q-qdrant-44
-      - qdrant-storage-q-qdrant-45
-      - qdrant-storage-q-qdrant-46
-      - qdrant-storage-q-qdrant-47
-      - qdrant-storage-q-qdrant-48
-      - qdrant-storage-q-qdrant-49
-      - qdrant-storage-q-qdrant-50
-      - qdrant-storage-q-qdrant-51
-      - qdrant-storage-q-qdrant-52
-      - qdrant-storage-q-qdrant-53
-      - qdrant-storage-q-qdrant-54
-      - qdrant-storage-q-qdrant-55
-      - qdrant-storage-q-qdrant-56
-      - qdrant-storage-q-qdrant-57
-      - qdrant-storage-q-qdrant-58
-      - qdrant-storage-q-qdrant-59
-      - qdrant-storage-q-qdrant-60
-      - qdrant-storage-q-qdrant-61
-      - qdrant-storage-q-qdrant-62
-      - qdrant-storage-q-qdrant-63
-      - qdrant-storage-q-qdrant-64
-      - qdrant-storage-q-qdrant-65
-      - qdrant-storage-q-qdrant-66
-      - qdrant-storage-q-qdrant-67
-      - qdrant-storage-q-qdrant-68
-      - qdrant-storage-q-qdrant-69
-      - qdrant-storage-q-qdrant-70
-      - qdrant-storage-q-qdrant-71
-      - qdrant-storage-q-qdrant-72
-      - qdrant-storage-q-qdrant-73
-      - qdrant-storage-q-qdrant-74
-      - qdrant-storage-q-qdrant-75
-      - qdrant-storage-q-qdrant-76
-      - qdrant-storage-q-qdrant-77
-      - qdrant-storage-q-qdrant-78
-      - qdrant-storage-q-qdrant-79
-      - qdrant-storage-q-qdrant-80
-      - qdrant-storage-q-qdrant-81
-      - qdrant-storage-q-qdrant-82
-      - qdrant-storage-q-qdrant-83
-      - qdrant-storage-q-qdrant-84
-      - qdrant-storage-q-qdrant-85
-      - qdrant-storage-q-qdrant-86
-      - qdrant-storage-q-qdrant-87
-      - qdrant-storage-q-qdrant-88
-      - qdrant-storage-q-qdrant-89
-      - qdrant-storage-q-qdrant-90
-      - qdrant-storage-q-qdrant-91
-      - qdrant-storage-q-qdrant-92
-      - qdrant-storage-q-qdrant-93
-      - qdrant-storage-q-qdrant-94
-      - qdrant-storage-q-qdrant-95
-      - qdrant-storage-q-qdrant-96
-      - qdrant-storage-q-qdrant-97
-      - qdrant-storage-q-qdrant-98
-      - qdrant-storage-q-qdrant-99
-      - qdrant-snapshots-q-qdrant-0
-      - qdrant-snapshots-q-qdrant-1
-      - qdrant-snapshots-q-qdrant-2
-      - qdrant-snapshots-q-qdrant-3
-      - qdrant-snapshots-q-qdrant-4
-      - qdrant-snapshots-q-qdrant-5
-      - qdrant-snapshots-q-qdrant-6
-      - qdrant-snapshots-q-qdrant-7
-      - qdrant-snapshots-q-qdrant-8
-      - qdrant-snapshots-q-qdrant-9
-      - qdrant-snapshots-q-qdrant-10
-      - qdrant-snapshots-q-qdrant-11
-      - qdrant-snapshots-q-qdrant-12
-      - qdrant-snapshots-q-qdrant-13
-      - qdrant-snapshots-q-qdrant-14
-      - qdrant-snapshots-q-qdrant-15
-      - qdrant-snapshots-q-qdrant-16
-      - qdrant-snapshots-q-qdrant-17
-      - qdrant-snapshots-q-qdrant-18
-      - qdrant-snapshots-q-qdrant-19
-      - qdrant-snapshots-q-qdrant-20
-      - qdrant-snapshots-q-qdrant-21
-      - qdrant-snapshots-q-qdrant-22
-      - qdrant-snapshots-q-qdrant-23
-      - qdrant-snapshots-q-qdrant-24
-      - qdrant-snapshots-q-qdrant-25
-      - qdrant-snapshots-q-qdrant-26
-      - qdrant-snapshots-q-qdrant-27
-      - qdrant-snapshots-q-qdrant-28
-      - qdrant-snapshots-q-qdrant-29
-      - qdrant-snapshots-q-qdrant-30
-      - qdrant-snapshots-q-qdrant-31
-      - qdrant-snapshots-q-qdrant-32
-      - qdrant-snapshots-q-qdrant-33
-      - qdrant-snapshots-q-qdrant-34
-      - qdrant-snapshots-q-qdrant-35
-      - qdrant-snapshots-q-qdrant-36
-      - qdrant-snapshots-q-qdrant-37
-      - qdrant-snapshots-q-qdrant-38
-      - qdrant-snapshots-q-qdrant-39
-      - qdrant-snapshots-q-qdrant-40
-      - qdrant-snapshots-q-qdrant-41
-      - qdrant-snapshots-q-qdrant-42
-      - qdrant-snapshots-q-qdrant-43
-      - qdrant-snapshots-q-qdrant-44
-      - qdrant-snapshots-q-qdrant-45
-      - qdrant-snapshots-q-qdrant-46
-      - qdrant-snapshots-q-qdrant-47
-      - qdrant-snapshots-q-qdrant-48
-      - qdrant-snapshots-q-qdrant-49
-      - qdrant-snapshots-q-qdrant-50
-      - qdrant-snapshots-q-qdrant-51
-      - qdrant-snapshots-q-qdrant-52
-      - qdrant-snapshots-q-qdrant-53
-      - qdrant-snapshots-q-qdrant-54
-      - qdrant-snapshots-q-qdrant-55
-      - qdrant-snapshots-q-qdrant-56
-      - qdrant-snapshots-q-qdrant-57
-      - qdrant-snapshots-q-qdrant-58
-      - qdrant-snapshots-q-qdrant-59
-      - qdrant-snapshots-q-qdrant-60
-      - qdrant-snapshots-q-qdrant-61
-      - qdrant-snapshots-q-qdrant-62
-      - qdrant-snapshots-q-qdrant-63
-      - qdrant-snapshots-q-qdrant-64
-      - qdrant-snapshots-q-qdrant-65
-      - qdrant-snapshots-q-qdrant-66
-      - qdrant-snapshots-q-qdrant-67
-      - qdrant-snapshots-q-qdrant-68
-      - qdrant-snapshots-q-qdrant-69
-      - qdrant-snapshots-q-qdrant-70
-      - qdrant-snapshots-q-qdrant-71
-      - qdrant-snapshots-q-qdrant-72
-      - qdrant-snapshots-q-qdrant-73
-      - qdrant-snapshots-q-qdrant-74
-      - qdrant-snapshots-q-qdrant-75
-      - qdrant-snapshots-q-qdrant-76
-      - qdrant-snapshots-q-qdrant-77
-      - qdrant-snapshots-q-qdrant-78
-      - qdrant-snapshots-q-qdrant-79
-      - qdrant-snapshots-q-qdrant-80
-      - qdrant-snapshots-q-qdrant-81
-      - qdrant-snapshots-q-qdrant-82
-      - qdrant-snapshots-q-qdrant-83
-      - qdrant-snapshots-q-qdrant-84
-      - qdrant-snapshots-q-qdrant-85
-      - qdrant-snapshots-q-qdrant-86
-      - qdrant-snapshots-q-qdrant-87
-      - qdrant-snapshots-q-qdrant-88
-      - qdrant-snapshots-q-qdrant-89
-      - qdrant-snapshots-q-qdrant-90
-      - qdrant-snapshots-q-qdrant-91
-      - qdrant-snapshots-q-qdrant-92
-      - qdrant-snapshots-q-qdrant-93
-      - qdrant-snapshots-q-qdrant-94
-      - qdrant-snapshots-q-qdrant-95
-      - qdrant-snapshots-q-qdrant-96
-      - qdrant-snapshots-q-qdrant-97
-      - qdrant-snapshots-q-qdrant-98
-      - qdrant-snapshots-q-qdrant-99
-      - qdrant-audit-q-qdrant-0
-      - qdrant-audit-q-qdrant-1
-      - qdrant-audit-q-qdrant-2
-      - qdrant-audit-q-qdrant-3
-      - qdrant-audit-q-qdrant-4
-      - qdrant-audit-q-qdrant-5
-      - qdrant-audit-q-qdrant-6
-      - qdrant-audit-q-qdrant-7
-      - qdrant-audit-q-qdrant-8
-      - qdrant-audit-q-qdrant-9
-      - qdrant-audit-q-qdrant-10
-      - qdrant-audit-q-qdrant-11
-      - qdrant-audit-q-qdrant-12
-      - qdrant-audit-q-qdrant-13
-      - qdrant-audit-q-qdrant-14
-      - qdrant-audit-q-qdrant-15
-      - qdrant-audit-q-qdrant-16
-      - qdrant-audit-q-qdrant-17
-      - qdrant-audit-q-qdrant-18
-      - qdrant-audit-q-qdrant-19
-      - qdrant-audit-q-qdrant-20
-      - qdrant-audit-q-qdrant-21
-      - qdrant-audit-q-qdrant-22
-      - qdrant-audit-q-qdrant-23
-      - qdrant-audit-q-qdrant-24
-      - qdrant-audit-q-qdrant-25
-      - qdrant-audit-q-qdrant-26
-      - qdrant-audit-q-qdrant-27
-      - qdrant-audit-q-qdrant-28
-      - qdrant-audit-q-qdrant-29
-      - qdrant-audit-q-qdrant-30
-      - qdrant-audit-q-qdrant-31
-      - qdrant-audit-q-qdrant-32
-      - qdrant-audit-q-qdrant-33
-      - qdrant-audit-q-qdrant-34
-      - qdrant-audit-q-qdrant-35
-      - qdrant-audit-q-qdrant-36
-      - qdrant-audit-q-qdrant-37
-      - qdrant-audit-q-qdrant-38
-      - qdrant-audit-q-qdrant-39
-      - qdrant-audit-q-qdrant-40
-      - qdrant-audit-q-qdrant-41
-      - qdrant-audit-q-qdrant-42
-      - qdrant-audit-q-qdrant-43
-      - qdrant-audit-q-qdrant-44
-      - qdrant-audit-q-qdrant-45
-      - qdrant-audit-q-qdrant-46
-      - qdrant-audit-q-qdrant-47
-      - qdrant-audit-q-qdrant-48
-      - qdrant-audit-q-qdrant-49
-      - qdrant-audit-q-qdrant-50
-      - qdrant-audit-q-qdrant-51
-      - qdrant-audit-q-qdrant-52
-      - qdrant-audit-q-qdrant-53
-      - qdrant-audit-q-qdrant-54
-      - qdrant-audit-q-qdrant-55
-      - qdrant-audit-q-qdrant-56
-      - qdrant-audit-q-qdrant-57
-      - qdrant-audit-q-qdrant-58
-      - qdrant-audit-q-qdrant-59
-      - qdrant-audit-q-qdrant-60
-      - qdrant-audit-q-qdrant-61
-      - qdrant-audit-q-qdrant-62
-      - qdrant-audit-q-qdrant-63
-      - qdrant-audit-q-qdrant-64
-      - qdrant-audit-q-qdrant-65
-      - qdrant-audit-q-qdrant-66
-      - qdrant-audit-q-qdrant-67
-      - qdrant-audit-q-qdrant-68
-      - qdrant-audit-q-qdrant-69
-      - qdrant-audit-q-qdrant-70
-      - qdrant-audit-q-qdrant-71
-      - qdrant-audit-q-qdrant-72
-      - qdrant-audit-q-qdrant-73
-      - qdrant-audit-q-qdrant-74
-      - qdrant-audit-q-qdrant-75
-      - qdrant-audit-q-qdrant-76
-      - qdrant-audit-q-qdrant-77
-      - qdrant-audit-q-qdrant-78
-      - qdrant-audit-q-qdrant-79
-      - qdrant-audit-q-qdrant-80
-      - qdrant-audit-q-qdrant-81
-      - qdrant-audit-q-qdrant-82
-      - qdrant-audit-q-qdrant-83
-      - qdrant-audit-q-qdrant-84
-      - qdrant-audit-q-qdrant-85
-      - qdrant-audit-q-qdrant-86
-      - qdrant-audit-q-qdrant-87
-      - qdrant-audit-q-qdrant-88
-      - qdrant-audit-q-qdrant-89
-      - qdrant-audit-q-qdrant-90
-      - qdrant-audit-q-qdrant-91
-      - qdrant-audit-q-qdrant-92
-      - qdrant-audit-q-qdrant-93
-      - qdrant-audit-q-qdrant-94
-      - qdrant-audit-q-qdrant-95
-      - qdrant-audit-q-qdrant-96
-      - qdrant-audit-q-qdrant-97
-      - qdrant-audit-q-qdrant-98
-      - qdrant-audit-q-qdrant-99
-    verbs: [patch]
 ---
-# templates/growth-rolebinding.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
+# Lease/q-shepherd
+# The leader Lease: only its holder acts.
+apiVersion: coordination.k8s.io/v1
+kind: Lease
 metadata:
-  name: "q-qdrant-growth"
+  name: "q-shepherd"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -697,314 +494,8 @@ metadata:
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-weight: "-10"
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: "q-qdrant-growth"
-subjects:
-  - kind: ServiceAccount
-    name: "q-qdrant-growth"
-    namespace: "qdrant-test"
 ---
-# templates/growth-serviceaccount.yaml
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: "q-qdrant-growth"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-weight: "-10"
-automountServiceAccountToken: false
----
-# templates/guard-binding.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: "qdrant-test.q-qdrant"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  policyName: "qdrant-test.q-qdrant"
-  validationActions: [Deny]
-  paramRef:
-    name: "q-shepherd"
-    namespace: "qdrant-test"
-    parameterNotFoundAction: Allow
----
-# templates/guard-keeper-binding.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: "qdrant-test.q-qdrant.keeper"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/resource-policy: keep
-spec:
-  policyName: "qdrant-test.q-qdrant.keeper"
-  validationActions: [Audit]
-  paramRef:
-    name: "q-shepherd"
-    namespace: "qdrant-test"
-    parameterNotFoundAction: Allow
----
-# templates/guard-keeper-policy.yaml
-# This policy refuses nothing. When the last bound policy with a ConfigMap as parameter is deleted, the API server stops
-# watching ConfigMaps for good and evaluates later policies with stale parameters (observed with Kubernetes 1.36).
-# Therefore this policy and its binding are kept when the release is uninstalled.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: "qdrant-test.q-qdrant.keeper"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/resource-policy: keep
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: v1, kind: ConfigMap}
-  matchConstraints:
-    namespaceSelector:
-      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
-    resourceRules:
-      - apiGroups: [apps]
-        apiVersions: [v1]
-        resources: [statefulsets/scale]
-        resourceNames: ["q-qdrant"]
-        operations: [UPDATE]
-  validations:
-    - expression: "true"
----
-# templates/guard-policy.yaml
-# Refuses to scale down below the number of pods that hold all copies. Above it, the pods that leave must be drained, or
-# their drain must fit into their grace period. The check runs before any pod is deleted. `shepherd tend` maintains the
-# ConfigMap with its parameters; without the ConfigMap, the policy allows everything.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: "qdrant-test.q-qdrant"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: v1, kind: ConfigMap}
-  matchConstraints:
-    # Match by name and namespace: the Scale object that `kubectl scale` and autoscalers send has no labels.
-    namespaceSelector:
-      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
-    resourceRules:
-      - apiGroups: [apps]
-        apiVersions: [v1]
-        resources: [statefulsets, statefulsets/scale]
-        resourceNames: ["q-qdrant"]
-        operations: [UPDATE]
-  variables:
-    # A Scale object has no field replicas if the value is 0.
-    - name: was
-      expression: "has(oldObject.spec.replicas) ? oldObject.spec.replicas : 0"
-    - name: wanted
-      expression: "has(object.spec.replicas) ? object.spec.replicas : 0"
-    - name: guarded
-      expression: "!has(params.data) || !('guard' in params.data) || params.data['guard'] != 'off'"
-    # Scaling to 0 is allowed: nothing is drained, and the data is still on the volumes when the pods come back.
-    - name: shrinks
-      expression: "variables.guarded && variables.wanted < variables.was && variables.wanted > 0"
-    - name: least
-      expression: "has(params.data) && 'minReplicas' in params.data ? int(params.data['minReplicas']) : 0"
-    - name: broken
-      expression: "has(params.data) && 'whole' in params.data && params.data['whole'] == 'false'"
-    # An older tend does not write drainable.
-    - name: drainable
-      expression: "has(params.data) && 'drainable' in params.data ? int(params.data['drainable']) : (variables.broken ? variables.was : 0)"
-  validations:
-    - expression: "!variables.shrinks || variables.wanted >= variables.least"
-      reason: Invalid
-      messageExpression: >-
-        "replicas: " + string(variables.wanted) + " peers cannot hold the " + string(variables.least) + " copies of each shard that a collection requires; set replicas=" + string(variables.least) +
-        " or more, or lower the replication factor of the collection. To turn the guard off: kubectl -n qdrant-test patch configmap q-shepherd --type merge -p '{\"data\":{\"guard\":\"off\"}}'"
-    # For an autoscaler, tend reads "cannot scale down to N now" in the status of the HorizontalPodAutoscaler.
-    - expression: "!variables.shrinks || variables.wanted >= variables.drainable"
-      reason: Invalid
-      messageExpression: >-
-        "replicas: cannot scale down to " + string(variables.wanted) + " now: " +
-        (!variables.broken ? "the shards of the pods that leave cannot be moved within their grace period" :
-        'reason' in params.data ? params.data['reason'] : "some shards lack Active replicas") +
-        ". If the autoscaler wants this, shepherd drains the pods first, while they run" +
-        ". To turn the guard off: kubectl -n qdrant-test patch configmap q-shepherd --type merge -p '{\"data\":{\"guard\":\"off\"}}'"
----
-# templates/guard-revision-binding.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: "qdrant-test.q-qdrant.revision"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/resource-policy: keep
-spec:
-  policyName: "qdrant-test.q-qdrant.revision"
-  validationActions: [Deny]
-  paramRef:
-    name: "q-qdrant"
-    namespace: "qdrant-test"
-    parameterNotFoundAction: Allow
----
-# templates/guard-revision-policy.yaml
-# From Kubernetes 1.37 on, the StatefulSet controller deletes every unready pod of an old revision at once. During a
-# stuck upgrade, one restart of a server would then move a second peer to the broken revision. tend deletes such a pod
-# when the new revision works.
-#
-# Like the keeper, this policy stays after an uninstall, so that the API server goes on watching StatefulSets. It
-# applies only while the StatefulSet has the annotation.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: "qdrant-test.q-qdrant.revision"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-  annotations:
-    helm.sh/resource-policy: keep
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
-  matchConstraints:
-    namespaceSelector:
-      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: [v1]
-        resources: [pods]
-        operations: [DELETE]
-  matchConditions:
-    - name: controller
-      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
-  variables:
-    # The API server sets maxUnavailable only where its controller has that behaviour.
-    - name: applies
-      expression: >-
-        params.metadata.?annotations[?'qdrant-shepherd.io/keep-revision'].orValue('') == 'true' &&
-        params.spec.updateStrategy.?rollingUpdate.?maxUnavailable.hasValue() &&
-        oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
-    - name: rolling
-      expression: >-
-        params.status.updateRevision != params.status.currentRevision && params.status.?updatedReplicas.orValue(0) > 0
-    - name: old
-      expression: oldObject.metadata.labels['controller-revision-hash'] == params.status.currentRevision
-    - name: stays
-      expression: int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) < params.spec.replicas
-    - name: unready
-      expression: >-
-        oldObject.status.phase == 'Running' &&
-        !oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
-    # Its revision is of no use to a server that keeps crashing, and the remedy must reach it also while tend is down.
-    - name: crashLoops
-      expression: >-
-        oldObject.status.containerStatuses.exists(c,
-        c.restartCount >= 5 && c.state.?waiting.?reason.orValue('') == 'CrashLoopBackOff')
-  validations:
-    - expression: >-
-        !(variables.applies && variables.rolling && variables.old && variables.stays && variables.unready) ||
-        variables.crashLoops
-      reason: Forbidden
-      message: >-
-        an unready pod keeps its revision until the new one works. To lift this:
-        kubectl -n qdrant-test annotate statefulset q-qdrant qdrant-shepherd.io/keep-revision-
----
-# templates/hpa.yaml
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  scaleTargetRef:
-    apiVersion: apps/v1
-    kind: StatefulSet
-    name: "q-qdrant"
-  minReplicas: 3
-  maxReplicas: 10
-  # Measure the server container only, because the other containers do not reflect its load.
-  metrics:
-    - type: ContainerResource
-      containerResource:
-        name: cpu
-        container: qdrant
-        target:
-          type: AverageValue
-          averageValue: 2800m
-  behavior:
-    scaleDown:
-      policies:
-      - periodSeconds: 900
-        type: Pods
-        value: 1
-      stabilizationWindowSeconds: 1800
-    scaleUp:
-      policies:
-      - periodSeconds: 300
-        type: Pods
-        value: 1
-      stabilizationWindowSeconds: 120
----
-# templates/networkpolicy.yaml
+# NetworkPolicy/q-qdrant
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -1089,7 +580,206 @@ spec:
         - {port: 8443, protocol: TCP}
         - {port: 16443, protocol: TCP}
 ---
-# templates/pdb.yaml
+# NetworkPolicy/q-qdrant-growth
+# The jobs only call the API server. In a namespace that denies everything else by default, they need this policy.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-growth
+      app.kubernetes.io/name: qdrant-growth
+      app.kubernetes.io/instance: "q"
+  # Nothing connects to it.
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - ports:
+        - {port: 443, protocol: TCP}
+        - {port: 6443, protocol: TCP}
+        - {port: 8443, protocol: TCP}
+        - {port: 16443, protocol: TCP}
+---
+# NetworkPolicy/q-qdrant-test
+# The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-test"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-test
+      app.kubernetes.io/name: qdrant-test
+      app.kubernetes.io/instance: "q"
+  # Nothing connects to it.
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+---
+# NetworkPolicy/q-shepherd
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-shepherd"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-shepherd
+      app.kubernetes.io/name: qdrant-shepherd
+      app.kubernetes.io/instance: "q"
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
+      ports:
+        - {port: 6338, protocol: TCP}
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6338, protocol: TCP}
+    - ports:
+        - {port: 443, protocol: TCP}
+        - {port: 6443, protocol: TCP}
+        - {port: 8443, protocol: TCP}
+        - {port: 16443, protocol: TCP}
+---
+# Pod/q-qdrant-test
+# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
+# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
+# curl, and so cannot use TLS.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: q-qdrant-test
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-test
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-test
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: test
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  automountServiceAccountToken: false
+  enableServiceLinks: false
+  securityContext:
+    fsGroup: 3000
+    runAsGroup: 2000
+    runAsNonRoot: true
+    runAsUser: 1000
+    seccompProfile:
+      type: RuntimeDefault
+  restartPolicy: Never
+  serviceAccountName: "q-qdrant"
+  containers:
+    - name: test
+      image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
+      imagePullPolicy: IfNotPresent
+      args: [check]
+      env:
+        - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+        - {name: SHEPHERD_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
+        - {name: SHEPHERD_DOMAIN, value: "q-qdrant-headless.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
+        - {name: SHEPHERD_SCHEME, value: "http"}
+        - {name: SHEPHERD_P2P_SCHEME, value: "http"}
+        - {name: SHEPHERD_API_KEY_FILE, value: /qdrant/keys/api-key}
+        - {name: SHEPHERD_ALT_API_KEY_FILE, value: /qdrant/keys/alt-api-key}
+        - {name: SHEPHERD_REPLICAS_LIMIT, value: "100"}
+        - {name: SHEPHERD_LEASE, value: "q-qdrant-stop"}
+        - {name: SHEPHERD_LOG_LEVEL, value: "info"}
+        - {name: SHEPHERD_SERVICE, value: "q-qdrant.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
+        - {name: SHEPHERD_REPLICAS, value: "3"}
+      volumeMounts:
+        - {name: shepherd-keys, mountPath: /qdrant/keys, readOnly: true}
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - ALL
+        readOnlyRootFilesystem: true
+      resources:
+        limits:
+          memory: 128Mi
+        requests:
+          cpu: 10m
+          memory: 32Mi
+  volumes:
+    - name: shepherd-keys
+      projected:
+        defaultMode: 0444
+        sources:
+          - secret:
+              name: "qdrant-keys"
+              items: [{key: "api-key", path: api-key}]
+          - secret:
+              name: "qdrant-keys"
+              items: [{key: "alt-api-key", path: alt-api-key}]
+              optional: true
+---
+# PodDisruptionBudget/q-qdrant
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1112,7 +802,7 @@ spec:
       app.kubernetes.io/name: "qdrant"
       app.kubernetes.io/instance: "q"
 ---
-# templates/prometheusrule.yaml
+# PrometheusRule/q-qdrant
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -1864,7 +1554,8 @@ spec:
           summary: Shepherd needs a decision ({{ $labels.reason }})
         expr: max by (namespace, job, reason) (shepherd_blocked{namespace="qdrant-test",
           job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites",
-          reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+          reason!="OptimizationCancelled", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"})
+          > 0
         for: 15m
         labels:
           severity: warning
@@ -1969,6 +1660,20 @@ spec:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdLoneWrites.md
           summary: '{{ $labels.pod }} may have lost acknowledged writes'
         expr: max by (namespace, job, pod) (shepherd_lone_write_spans{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+      - alert: ShepherdOptimizationCancelled
+        annotations:
+          description: An optimization was cancelled or has failed shortly before {{ $value
+            | humanizeTimestamp }}. Points that were deleted while it ran may be back,
+            and searches may find the old versions of updated points.
+          runbook: /shepherd status names the time. Restart the pods one by one, and repeat
+            the deletes of that time.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdOptimizationCancelled.md
+          summary: Writes to collection {{ $labels.collection }} may be undone
+        expr: max by (namespace, job, collection) (shepherd_optimization_cancelled_timestamp_seconds{namespace="qdrant-test",
           job="q-shepherd"}) > 0
         for: 1m
         labels:
@@ -2172,70 +1877,11 @@ spec:
         labels:
           severity: warning
 ---
-# templates/service-clients.yaml
-# The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
-apiVersion: v1
-kind: Service
+# Role/q-qdrant-growth
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
 metadata:
-  name: "q-qdrant-clients"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/component: clients
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  clusterIP: None
-  
-  selector:
-    app: "qdrant"
-    app.kubernetes.io/name: "qdrant"
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
----
-# templates/service-headless.yaml
-# Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
-apiVersion: v1
-kind: Service
-metadata:
-  name: "q-qdrant-headless"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/component: cluster-discovery
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-    qdrant-shepherd.io/release: q
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  
-  selector:
-    app: "qdrant"
-    app.kubernetes.io/name: "qdrant"
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
-    - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
-    - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
-    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
----
-# templates/service.yaml
-apiVersion: v1
-kind: Service
-metadata:
-  name: "q-qdrant"
+  name: "q-qdrant-growth"
   namespace: "qdrant-test"
   labels:
     app: qdrant
@@ -2245,70 +1891,334 @@ metadata:
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  type: ClusterIP
-  
-  
-  sessionAffinity: ClientIP
-  sessionAffinityConfig:
-    clientIP:
-      timeoutSeconds: 10800
-  selector:
-    app: "qdrant"
-    app.kubernetes.io/name: "qdrant"
-    app.kubernetes.io/instance: "q"
-  ports:
-    - {name: http, port: 6333, targetPort: http, protocol: TCP}
-    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: ["q-qdrant"]
+    verbs: [get, patch, delete]
+  # RBAC cannot limit `create` to a name.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [create]
+  # Of a Role, this is its own namespace alone.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods, persistentvolumeclaims, resourcequotas]
+    verbs: [list]
+  # For dry runs, which show whether a claim can grow.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames:
+      
+      - qdrant-storage-q-qdrant-0
+      - qdrant-storage-q-qdrant-1
+      - qdrant-storage-q-qdrant-2
+      - qdrant-storage-q-qdrant-3
+      - qdrant-storage-q-qdrant-4
+      - qdrant-storage-q-qdrant-5
+      - qdrant-storage-q-qdrant-6
+      - qdrant-storage-q-qdrant-7
+      - qdrant-storage-q-qdrant-8
+      - qdrant-storage-q-qdrant-9
+      - qdrant-storage-q-qdrant-10
+      - qdrant-storage-q-qdrant-11
+      - qdrant-storage-q-qdrant-12
+      - qdrant-storage-q-qdrant-13
+      - qdrant-storage-q-qdrant-14
+      - qdrant-storage-q-qdrant-15
+      - qdrant-storage-q-qdrant-16
+      - qdrant-storage-q-qdrant-17
+      - qdrant-storage-q-qdrant-18
+      - qdrant-storage-q-qdrant-19
+      - qdrant-storage-q-qdrant-20
+      - qdrant-storage-q-qdrant-21
+      - qdrant-storage-q-qdrant-22
+      - qdrant-storage-q-qdrant-23
+      - qdrant-storage-q-qdrant-24
+      - qdrant-storage-q-qdrant-25
+      - qdrant-storage-q-qdrant-26
+      - qdrant-storage-q-qdrant-27
+      - qdrant-storage-q-qdrant-28
+      - qdrant-storage-q-qdrant-29
+      - qdrant-storage-q-qdrant-30
+      - qdrant-storage-q-qdrant-31
+      - qdrant-storage-q-qdrant-32
+      - qdrant-storage-q-qdrant-33
+      - qdrant-storage-q-qdrant-34
+      - qdrant-storage-q-qdrant-35
+      - qdrant-storage-q-qdrant-36
+      - qdrant-storage-q-qdrant-37
+      - qdrant-storage-q-qdrant-38
+      - qdrant-storage-q-qdrant-39
+      - qdrant-storage-q-qdrant-40
+      - qdrant-storage-q-qdrant-41
+      - qdrant-storage-q-qdrant-42
+      - qdrant-storage-q-qdrant-43
+      - qdrant-storage-q-qdrant-44
+      - qdrant-storage-q-qdrant-45
+      - qdrant-storage-q-qdrant-46
+      - qdrant-storage-q-qdrant-47
+      - qdrant-storage-q-qdrant-48
+      - qdrant-storage-q-qdrant-49
+      - qdrant-storage-q-qdrant-50
+      - qdrant-storage-q-qdrant-51
+      - qdrant-storage-q-qdrant-52
+      - qdrant-storage-q-qdrant-53
+      - qdrant-storage-q-qdrant-54
+      - qdrant-storage-q-qdrant-55
+      - qdrant-storage-q-qdrant-56
+      - qdrant-storage-q-qdrant-57
+      - qdrant-storage-q-qdrant-58
+      - qdrant-storage-q-qdrant-59
+      - qdrant-storage-q-qdrant-60
+      - qdrant-storage-q-qdrant-61
+      - qdrant-storage-q-qdrant-62
+      - qdrant-storage-q-qdrant-63
+      - qdrant-storage-q-qdrant-64
+      - qdrant-storage-q-qdrant-65
+      - qdrant-storage-q-qdrant-66
+      - qdrant-storage-q-qdrant-67
+      - qdrant-storage-q-qdrant-68
+      - qdrant-storage-q-qdrant-69
+      - qdrant-storage-q-qdrant-70
+      - qdrant-storage-q-qdrant-71
+      - qdrant-storage-q-qdrant-72
+      - qdrant-storage-q-qdrant-73
+      - qdrant-storage-q-qdrant-74
+      - qdrant-storage-q-qdrant-75
+      - qdrant-storage-q-qdrant-76
+      - qdrant-storage-q-qdrant-77
+      - qdrant-storage-q-qdrant-78
+      - qdrant-storage-q-qdrant-79
+      - qdrant-storage-q-qdrant-80
+      - qdrant-storage-q-qdrant-81
+      - qdrant-storage-q-qdrant-82
+      - qdrant-storage-q-qdrant-83
+      - qdrant-storage-q-qdrant-84
+      - qdrant-storage-q-qdrant-85
+      - qdrant-storage-q-qdrant-86
+      - qdrant-storage-q-qdrant-87
+      - qdrant-storage-q-qdrant-88
+      - qdrant-storage-q-qdrant-89
+      - qdrant-storage-q-qdrant-90
+      - qdrant-storage-q-qdrant-91
+      - qdrant-storage-q-qdrant-92
+      - qdrant-storage-q-qdrant-93
+      - qdrant-storage-q-qdrant-94
+      - qdrant-storage-q-qdrant-95
+      - qdrant-storage-q-qdrant-96
+      - qdrant-storage-q-qdrant-97
+      - qdrant-storage-q-qdrant-98
+      - qdrant-storage-q-qdrant-99
+      - qdrant-snapshots-q-qdrant-0
+      - qdrant-snapshots-q-qdrant-1
+      - qdrant-snapshots-q-qdrant-2
+      - qdrant-snapshots-q-qdrant-3
+      - qdrant-snapshots-q-qdrant-4
+      - qdrant-snapshots-q-qdrant-5
+      - qdrant-snapshots-q-qdrant-6
+      - qdrant-snapshots-q-qdrant-7
+      - qdrant-snapshots-q-qdrant-8
+      - qdrant-snapshots-q-qdrant-9
+      - qdrant-snapshots-q-qdrant-10
+      - qdrant-snapshots-q-qdrant-11
+      - qdrant-snapshots-q-qdrant-12
+      - qdrant-snapshots-q-qdrant-13
+      - qdrant-snapshots-q-qdrant-14
+      - qdrant-snapshots-q-qdrant-15
+      - qdrant-snapshots-q-qdrant-16
+      - qdrant-snapshots-q-qdrant-17
+      - qdrant-snapshots-q-qdrant-18
+      - qdrant-snapshots-q-qdrant-19
+      - qdrant-snapshots-q-qdrant-20
+      - qdrant-snapshots-q-qdrant-21
+      - qdrant-snapshots-q-qdrant-22
+      - qdrant-snapshots-q-qdrant-23
+      - qdrant-snapshots-q-qdrant-24
+      - qdrant-snapshots-q-qdrant-25
+      - qdrant-snapshots-q-qdrant-26
+      - qdrant-snapshots-q-qdrant-27
+      - qdrant-snapshots-q-qdrant-28
+      - qdrant-snapshots-q-qdrant-29
+      - qdrant-snapshots-q-qdrant-30
+      - qdrant-snapshots-q-qdrant-31
+      - qdrant-snapshots-q-qdrant-32
+      - qdrant-snapshots-q-qdrant-33
+      - qdrant-snapshots-q-qdrant-34
+      - qdrant-snapshots-q-qdrant-35
+      - qdrant-snapshots-q-qdrant-36
+      - qdrant-snapshots-q-qdrant-37
+      - qdrant-snapshots-q-qdrant-38
+      - qdrant-snapshots-q-qdrant-39
+      - qdrant-snapshots-q-qdrant-40
+      - qdrant-snapshots-q-qdrant-41
+      - qdrant-snapshots-q-qdrant-42
+      - qdrant-snapshots-q-qdrant-43
+      - qdrant-snapshots-q-qdrant-44
+      - qdrant-snapshots-q-qdrant-45
+      - qdrant-snapshots-q-qdrant-46
+      - qdrant-snapshots-q-qdrant-47
+      - qdrant-snapshots-q-qdrant-48
+      - qdrant-snapshots-q-qdrant-49
+      - qdrant-snapshots-q-qdrant-50
+      - qdrant-snapshots-q-qdrant-51
+      - qdrant-snapshots-q-qdrant-52
+      - qdrant-snapshots-q-qdrant-53
+      - qdrant-snapshots-q-qdrant-54
+      - qdrant-snapshots-q-qdrant-55
+      - qdrant-snapshots-q-qdrant-56
+      - qdrant-snapshots-q-qdrant-57
+      - qdrant-snapshots-q-qdrant-58
+      - qdrant-snapshots-q-qdrant-59
+      - qdrant-snapshots-q-qdrant-60
+      - qdrant-snapshots-q-qdrant-61
+      - qdrant-snapshots-q-qdrant-62
+      - qdrant-snapshots-q-qdrant-63
+      - qdrant-snapshots-q-qdrant-64
+      - qdrant-snapshots-q-qdrant-65
+      - qdrant-snapshots-q-qdrant-66
+      - qdrant-snapshots-q-qdrant-67
+      - qdrant-snapshots-q-qdrant-68
+      - qdrant-snapshots-q-qdrant-69
+      - qdrant-snapshots-q-qdrant-70
+      - qdrant-snapshots-q-qdrant-71
+      - qdrant-snapshots-q-qdrant-72
+      - qdrant-snapshots-q-qdrant-73
+      - qdrant-snapshots-q-qdrant-74
+      - qdrant-snapshots-q-qdrant-75
+      - qdrant-snapshots-q-qdrant-76
+      - qdrant-snapshots-q-qdrant-77
+      - qdrant-snapshots-q-qdrant-78
+      - qdrant-snapshots-q-qdrant-79
+      - qdrant-snapshots-q-qdrant-80
+      - qdrant-snapshots-q-qdrant-81
+      - qdrant-snapshots-q-qdrant-82
+      - qdrant-snapshots-q-qdrant-83
+      - qdrant-snapshots-q-qdrant-84
+      - qdrant-snapshots-q-qdrant-85
+      - qdrant-snapshots-q-qdrant-86
+      - qdrant-snapshots-q-qdrant-87
+      - qdrant-snapshots-q-qdrant-88
+      - qdrant-snapshots-q-qdrant-89
+      - qdrant-snapshots-q-qdrant-90
+      - qdrant-snapshots-q-qdrant-91
+      - qdrant-snapshots-q-qdrant-92
+      - qdrant-snapshots-q-qdrant-93
+      - qdrant-snapshots-q-qdrant-94
+      - qdrant-snapshots-q-qdrant-95
+      - qdrant-snapshots-q-qdrant-96
+      - qdrant-snapshots-q-qdrant-97
+      - qdrant-snapshots-q-qdrant-98
+      - qdrant-snapshots-q-qdrant-99
+      - qdrant-audit-q-qdrant-0
+      - qdrant-audit-q-qdrant-1
+      - qdrant-audit-q-qdrant-2
+      - qdrant-audit-q-qdrant-3
+      - qdrant-audit-q-qdrant-4
+      - qdrant-audit-q-qdrant-5
+      - qdrant-audit-q-qdrant-6
+      - qdrant-audit-q-qdrant-7
+      - qdrant-audit-q-qdrant-8
+      - qdrant-audit-q-qdrant-9
+      - qdrant-audit-q-qdrant-10
+      - qdrant-audit-q-qdrant-11
+      - qdrant-audit-q-qdrant-12
+      - qdrant-audit-q-qdrant-13
+      - qdrant-audit-q-qdrant-14
+      - qdrant-audit-q-qdrant-15
+      - qdrant-audit-q-qdrant-16
+      - qdrant-audit-q-qdrant-17
+      - qdrant-audit-q-qdrant-18
+      - qdrant-audit-q-qdrant-19
+      - qdrant-audit-q-qdrant-20
+      - qdrant-audit-q-qdrant-21
+      - qdrant-audit-q-qdrant-22
+      - qdrant-audit-q-qdrant-23
+      - qdrant-audit-q-qdrant-24
+      - qdrant-audit-q-qdrant-25
+      - qdrant-audit-q-qdrant-26
+      - qdrant-audit-q-qdrant-27
+      - qdrant-audit-q-qdrant-28
+      - qdrant-audit-q-qdrant-29
+      - qdrant-audit-q-qdrant-30
+      - qdrant-audit-q-qdrant-31
+      - qdrant-audit-q-qdrant-32
+      - qdrant-audit-q-qdrant-33
+      - qdrant-audit-q-qdrant-34
+      - qdrant-audit-q-qdrant-35
+      - qdrant-audit-q-qdrant-36
+      - qdrant-audit-q-qdrant-37
+      - qdrant-audit-q-qdrant-38
+      - qdrant-audit-q-qdrant-39
+      - qdrant-audit-q-qdrant-40
+      - qdrant-audit-q-qdrant-41
+      - qdrant-audit-q-qdrant-42
+      - qdrant-audit-q-qdrant-43
+      - qdrant-audit-q-qdrant-44
+      - qdrant-audit-q-qdrant-45
+      - qdrant-audit-q-qdrant-46
+      - qdrant-audit-q-qdrant-47
+      - qdrant-audit-q-qdrant-48
+      - qdrant-audit-q-qdrant-49
+      - qdrant-audit-q-qdrant-50
+      - qdrant-audit-q-qdrant-51
+      - qdrant-audit-q-qdrant-52
+      - qdrant-audit-q-qdrant-53
+      - qdrant-audit-q-qdrant-54
+      - qdrant-audit-q-qdrant-55
+      - qdrant-audit-q-qdrant-56
+      - qdrant-audit-q-qdrant-57
+      - qdrant-audit-q-qdrant-58
+      - qdrant-audit-q-qdrant-59
+      - qdrant-audit-q-qdrant-60
+      - qdrant-audit-q-qdrant-61
+      - qdrant-audit-q-qdrant-62
+      - qdrant-audit-q-qdrant-63
+      - qdrant-audit-q-qdrant-64
+      - qdrant-audit-q-qdrant-65
+      - qdrant-audit-q-qdrant-66
+      - qdrant-audit-q-qdrant-67
+      - qdrant-audit-q-qdrant-68
+      - qdrant-audit-q-qdrant-69
+      - qdrant-audit-q-qdrant-70
+      - qdrant-audit-q-qdrant-71
+      - qdrant-audit-q-qdrant-72
+      - qdrant-audit-q-qdrant-73
+      - qdrant-audit-q-qdrant-74
+      - qdrant-audit-q-qdrant-75
+      - qdrant-audit-q-qdrant-76
+      - qdrant-audit-q-qdrant-77
+      - qdrant-audit-q-qdrant-78
+      - qdrant-audit-q-qdrant-79
+      - qdrant-audit-q-qdrant-80
+      - qdrant-audit-q-qdrant-81
+      - qdrant-audit-q-qdrant-82
+      - qdrant-audit-q-qdrant-83
+      - qdrant-audit-q-qdrant-84
+      - qdrant-audit-q-qdrant-85
+      - qdrant-audit-q-qdrant-86
+      - qdrant-audit-q-qdrant-87
+      - qdrant-audit-q-qdrant-88
+      - qdrant-audit-q-qdrant-89
+      - qdrant-audit-q-qdrant-90
+      - qdrant-audit-q-qdrant-91
+      - qdrant-audit-q-qdrant-92
+      - qdrant-audit-q-qdrant-93
+      - qdrant-audit-q-qdrant-94
+      - qdrant-audit-q-qdrant-95
+      - qdrant-audit-q-qdrant-96
+      - qdrant-audit-q-qdrant-97
+      - qdrant-audit-q-qdrant-98
+      - qdrant-audit-q-qdrant-99
+    verbs: [patch]
 ---
-# templates/serviceaccount.yaml
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-automountServiceAccountToken: false
----
-# templates/servicemonitor.yaml
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: "q-qdrant"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  # Select only the headless Service, which lists every pod once, whether the pod is ready or not.
-  selector:
-    matchLabels:
-      app: "qdrant"
-      qdrant-shepherd.io/release: "q"
-      app.kubernetes.io/component: cluster-discovery
-  endpoints:
-    - port: metrics
-      path: /metrics
-      scheme: http
-      interval: 30s
-      scrapeTimeout: 10s
-      metricRelabelings:
-        - {action: replace, sourceLabels: [exported_endpoint], regex: (.+), targetLabel: endpoint}
-        - {action: replace, sourceLabels: [exported_pod], regex: (.+), targetLabel: pod}
----
-# templates/shepherd-pod-role.yaml
+# Role/q-qdrant-pod
 # Permissions of `shepherd start` and `shepherd watch`: read the StatefulSet, its pods and claims, annotate the claims,
 # and hold the stop permit. All rules list names, so that they do not apply to other releases.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2548,294 +2458,7 @@ rules:
     resourceNames: ["q-qdrant-stop"]
     verbs: [get, update]
 ---
-# templates/shepherd-pod-rolebinding.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: "q-qdrant-pod"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: "q-qdrant-pod"
-subjects:
-  - kind: ServiceAccount
-    name: "q-qdrant"
-    namespace: "qdrant-test"
----
-# templates/shepherd-servicemonitor.yaml
-# The metrics of shepherd: for each pod from the headless Service, for the whole cluster from the Service of tend, and for
-# the proxy from its Service.
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata:
-  name: "q-shepherd"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  selector:
-    matchLabels:
-      qdrant-shepherd.io/release: "q"
-    matchExpressions:
-      - {key: app, operator: In, values: ["qdrant", "qdrant-shepherd", "qdrant-proxy"]}
-  endpoints:
-    # Only these Services have a port with this name. Without a job of its own, each pod would count as two servers.
-    - port: shepherd
-      path: /metrics
-      interval: 30s
-      scrapeTimeout: 10s
-      relabelings:
-        - replacement: q-shepherd
-          targetLabel: job
-      metricRelabelings:
-        - {action: replace, sourceLabels: [exported_endpoint], regex: (.+), targetLabel: endpoint}
-        - {action: replace, sourceLabels: [exported_pod], regex: (.+), targetLabel: pod}
----
-# templates/shepherd-stop-lease.yaml
-# The stop permit, which lets one pod stop at a time. The chart creates it, so that pods need no permission to create
-# Leases.
-apiVersion: coordination.k8s.io/v1
-kind: Lease
-metadata:
-  name: "q-qdrant-stop"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
----
-# templates/shepherd-tend-configmap.yaml
-# State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
-# set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
-# `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: "q-shepherd"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
----
-# templates/shepherd-tend-deployment.yaml
-# The component that changes the cluster. To see its state, run
-# `kubectl exec deploy/q-shepherd -- /shepherd status`.
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: "q-shepherd"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant-shepherd
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant-shepherd
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  replicas: 1
-  # Only the holder of the Lease acts, so a new pod can start while the old one still runs.
-  strategy:
-    type: RollingUpdate
-    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
-  selector:
-    matchLabels:
-      app: qdrant-shepherd
-      app.kubernetes.io/name: qdrant-shepherd
-      app.kubernetes.io/instance: "q"
-  template:
-    metadata:
-      labels:
-        app: qdrant-shepherd
-        app.kubernetes.io/instance: q
-        app.kubernetes.io/name: qdrant-shepherd
-    spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        fsGroup: 3000
-        runAsGroup: 2000
-        runAsNonRoot: true
-        runAsUser: 1000
-        seccompProfile:
-          type: RuntimeDefault
-      serviceAccountName: "q-shepherd"
-      terminationGracePeriodSeconds: 30
-      containers:
-        - name: tend
-          image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
-          imagePullPolicy: IfNotPresent
-          args: [tend]
-          env:
-            - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
-            - {name: SHEPHERD_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
-            - {name: SHEPHERD_DOMAIN, value: "q-qdrant-headless.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
-            - {name: SHEPHERD_SCHEME, value: "http"}
-            - {name: SHEPHERD_P2P_SCHEME, value: "http"}
-            - {name: SHEPHERD_API_KEY_FILE, value: /qdrant/keys/api-key}
-            - {name: SHEPHERD_ALT_API_KEY_FILE, value: /qdrant/keys/alt-api-key}
-            - {name: SHEPHERD_REPLICAS_LIMIT, value: "100"}
-            - {name: SHEPHERD_LEASE, value: "q-qdrant-stop"}
-            - {name: SHEPHERD_LOG_LEVEL, value: "info"}
-            - {name: SHEPHERD_LEADER_LEASE, value: "q-shepherd"}
-            - {name: SHEPHERD_AUTOSCALED, value: "true"}
-            - {name: SHEPHERD_STATE_CONFIGMAP, value: "q-shepherd"}
-            - {name: SHEPHERD_INTERVAL, value: 3s}
-            - {name: SHEPHERD_CONFIRM, value: "3"}
-            - {name: SHEPHERD_DRY_RUN, value: "false"}
-            - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: "2"}
-            - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: "3"}
-            - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
-            - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
-            - {name: SHEPHERD_STRATEGY, value: "count"}
-            - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
-            - {name: SHEPHERD_READ_NODES, value: "false"}
-            - {name: SHEPHERD_TEMPORARY_REPLICAS_BYTES, value: "256Mi"}
-            - {name: SHEPHERD_COMPARE_REQUESTS_PER_MINUTE, value: "6"}
-            - {name: SHEPHERD_REPAIR_TRANSFERS, value: "true"}
-            - {name: SHEPHERD_QUOTAS, value: "{\"enabled\":true,\"max_disk_usage_percent\":90}"}
-            - {name: SHEPHERD_GROW, value: "true"}
-            - {name: SHEPHERD_RESIZE_RESTART_AFTER, value: 300s}
-            - {name: SHEPHERD_REPLACE_LOST_VOLUMES, value: "false"}
-          ports:
-            - {name: shepherd, containerPort: 6338, protocol: TCP}
-          livenessProbe:
-            httpGet: {path: /healthz, port: shepherd}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /healthz, port: shepherd}
-            periodSeconds: 5
-            timeoutSeconds: 3
-          resources:
-            limits:
-              memory: 256Mi
-            requests:
-              cpu: 20m
-              memory: 64Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-              - ALL
-            readOnlyRootFilesystem: true
-          volumeMounts:
-            - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
-            - {name: shepherd-keys, mountPath: /qdrant/keys, readOnly: true}
-      volumes:
-        - name: shepherd-token
-          projected:
-            sources:
-              - serviceAccountToken: {path: token, expirationSeconds: 3600}
-              - configMap:
-                  name: kube-root-ca.crt
-                  items: [{key: ca.crt, path: ca.crt}]
-              - downwardAPI:
-                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
-        - name: shepherd-keys
-          projected:
-            defaultMode: 0444
-            sources:
-              - secret:
-                  name: "qdrant-keys"
-                  items: [{key: "api-key", path: api-key}]
-              - secret:
-                  name: "qdrant-keys"
-                  items: [{key: "alt-api-key", path: alt-api-key}]
-                  optional: true
----
-# templates/shepherd-tend-lease.yaml
-# The leader Lease: only its holder acts.
-apiVersion: coordination.k8s.io/v1
-kind: Lease
-metadata:
-  name: "q-shepherd"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
----
-# templates/shepherd-tend-networkpolicy.yaml
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: "q-shepherd"
-  namespace: "qdrant-test"
-  labels:
-    app: qdrant
-    app.kubernetes.io/instance: q
-    app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant
-    app.kubernetes.io/part-of: qdrant
-    app.kubernetes.io/version: 1.19.2
-    helm.sh/chart: qdrant-CHART-VERSION
-spec:
-  podSelector:
-    matchLabels:
-      app: qdrant-shepherd
-      app.kubernetes.io/name: qdrant-shepherd
-      app.kubernetes.io/instance: "q"
-  policyTypes: [Ingress, Egress]
-  ingress:
-    - from:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: monitoring
-      ports:
-        - {port: 6338, protocol: TCP}
-  egress:
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-    - to:
-        - podSelector:
-            matchLabels:
-              app: "qdrant"
-              app.kubernetes.io/name: "qdrant"
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
-        - {port: 6338, protocol: TCP}
-    - ports:
-        - {port: 443, protocol: TCP}
-        - {port: 6443, protocol: TCP}
-        - {port: 8443, protocol: TCP}
-        - {port: 16443, protocol: TCP}
----
-# templates/shepherd-tend-role.yaml
+# Role/q-shepherd
 # Permissions of `shepherd tend`: read and scale the StatefulSet, read its autoscaler, watch pods and claims, annotate
 # claims, delete a pod that cannot recover, and create Events. RBAC cannot limit watches to a useful list of names, so
 # tend sees all pods and claims in the namespace. It changes only those of this release.
@@ -3413,7 +3036,57 @@ rules:
     resources: [events]
     verbs: [create, patch]
 ---
-# templates/shepherd-tend-rolebinding.yaml
+# RoleBinding/q-qdrant-growth
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "q-qdrant-growth"
+subjects:
+  - kind: ServiceAccount
+    name: "q-qdrant-growth"
+    namespace: "qdrant-test"
+---
+# RoleBinding/q-qdrant-pod
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: "q-qdrant-pod"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: "q-qdrant-pod"
+subjects:
+  - kind: ServiceAccount
+    name: "q-qdrant"
+    namespace: "qdrant-test"
+---
+# RoleBinding/q-shepherd
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -3436,7 +3109,96 @@ subjects:
     name: "q-shepherd"
     namespace: "qdrant-test"
 ---
-# templates/shepherd-tend-service.yaml
+# Service/q-qdrant
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  type: ClusterIP
+  
+  
+  sessionAffinity: ClientIP
+  sessionAffinityConfig:
+    clientIP:
+      timeoutSeconds: 10800
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-clients
+# The addresses of the ready pods, for client-side load balancing (round_robin in gRPC).
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-clients"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/component: clients
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  clusterIP: None
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-headless
+# Gives each peer a DNS name, even if the pod is not ready, because peers must find each other before they become ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-headless"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/component: cluster-discovery
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+    qdrant-shepherd.io/release: q
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+    - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
+    - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
+    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
+---
+# Service/q-shepherd
 # Serves the metrics of the whole cluster.
 apiVersion: v1
 kind: Service
@@ -3462,7 +3224,43 @@ spec:
   ports:
     - {name: shepherd, port: 6338, targetPort: shepherd, protocol: TCP}
 ---
-# templates/shepherd-tend-serviceaccount.yaml
+# ServiceAccount/q-qdrant
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+automountServiceAccountToken: false
+---
+# ServiceAccount/q-qdrant-growth
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: "q-qdrant-growth"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-weight: "-10"
+automountServiceAccountToken: false
+---
+# ServiceAccount/q-shepherd
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -3478,7 +3276,73 @@ metadata:
     helm.sh/chart: qdrant-CHART-VERSION
 automountServiceAccountToken: false
 ---
-# templates/statefulset.yaml
+# ServiceMonitor/q-qdrant
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: "q-qdrant"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  # Select only the headless Service, which lists every pod once, whether the pod is ready or not.
+  selector:
+    matchLabels:
+      app: "qdrant"
+      qdrant-shepherd.io/release: "q"
+      app.kubernetes.io/component: cluster-discovery
+  endpoints:
+    - port: metrics
+      path: /metrics
+      scheme: http
+      interval: 30s
+      scrapeTimeout: 10s
+      metricRelabelings:
+        - {action: replace, sourceLabels: [exported_endpoint], regex: (.+), targetLabel: endpoint}
+        - {action: replace, sourceLabels: [exported_pod], regex: (.+), targetLabel: pod}
+---
+# ServiceMonitor/q-shepherd
+# The metrics of shepherd: for each pod from the headless Service, for the whole cluster from the Service of tend, and for
+# the proxy from its Service.
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: "q-shepherd"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  selector:
+    matchLabels:
+      qdrant-shepherd.io/release: "q"
+    matchExpressions:
+      - {key: app, operator: In, values: ["qdrant", "qdrant-shepherd", "qdrant-proxy"]}
+  endpoints:
+    # Only these Services have a port with this name. Without a job of its own, each pod would count as two servers.
+    - port: shepherd
+      path: /metrics
+      interval: 30s
+      scrapeTimeout: 10s
+      relabelings:
+        - replacement: q-shepherd
+          targetLabel: job
+      metricRelabelings:
+        - {action: replace, sourceLabels: [exported_endpoint], regex: (.+), targetLabel: endpoint}
+        - {action: replace, sourceLabels: [exported_pod], regex: (.+), targetLabel: pod}
+---
+# StatefulSet/q-qdrant
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -3808,8 +3672,7 @@ spec:
             storage: "100Gi"
         volumeMode: Filesystem
 ---
-# templates/storageclass.yaml
----
+# StorageClass/qdrant-fast
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -3835,13 +3698,14 @@ reclaimPolicy: Retain
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
 ---
-# templates/test-networkpolicy.yaml
-# The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# ValidatingAdmissionPolicy/qdrant-test.q-qdrant
+# Refuses to scale down below the number of pods that hold all copies. Above it, the pods that leave must be drained, or
+# their drain must fit into their grace period. The check runs before any pod is deleted. `shepherd tend` maintains the
+# ConfigMap with its parameters; without the ConfigMap, the policy allows everything.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
 metadata:
-  name: "q-qdrant-test"
-  namespace: "qdrant-test"
+  name: "qdrant-test.q-qdrant"
   labels:
     app: qdrant
     app.kubernetes.io/instance: q
@@ -3851,101 +3715,251 @@ metadata:
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
 spec:
-  podSelector:
-    matchLabels:
-      app: qdrant-test
-      app.kubernetes.io/name: qdrant-test
-      app.kubernetes.io/instance: "q"
-  # Nothing connects to it.
-  policyTypes: [Ingress, Egress]
-  egress:
-    - ports:
-        - {port: 53, protocol: UDP}
-        - {port: 53, protocol: TCP}
-    - to:
-        - podSelector:
-            matchLabels:
-              app: "qdrant"
-              app.kubernetes.io/name: "qdrant"
-              app.kubernetes.io/instance: "q"
-      ports:
-        - {port: 6333, protocol: TCP}
+  failurePolicy: Ignore
+  paramKind: {apiVersion: v1, kind: ConfigMap}
+  matchConstraints:
+    # Match by name and namespace: the Scale object that `kubectl scale` and autoscalers send has no labels.
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [statefulsets, statefulsets/scale]
+        resourceNames: ["q-qdrant"]
+        operations: [UPDATE]
+  variables:
+    # A Scale object has no field replicas if the value is 0.
+    - name: was
+      expression: "has(oldObject.spec.replicas) ? oldObject.spec.replicas : 0"
+    - name: wanted
+      expression: "has(object.spec.replicas) ? object.spec.replicas : 0"
+    - name: guarded
+      expression: "!has(params.data) || !('guard' in params.data) || params.data['guard'] != 'off'"
+    # Scaling to 0 is allowed: nothing is drained, and the data is still on the volumes when the pods come back.
+    - name: shrinks
+      expression: "variables.guarded && variables.wanted < variables.was && variables.wanted > 0"
+    - name: least
+      expression: "has(params.data) && 'minReplicas' in params.data ? int(params.data['minReplicas']) : 0"
+    - name: broken
+      expression: "has(params.data) && 'whole' in params.data && params.data['whole'] == 'false'"
+    # An older tend does not write drainable.
+    - name: drainable
+      expression: "has(params.data) && 'drainable' in params.data ? int(params.data['drainable']) : (variables.broken ? variables.was : 0)"
+  validations:
+    - expression: "!variables.shrinks || variables.wanted >= variables.least"
+      reason: Invalid
+      messageExpression: >-
+        "replicas: " + string(variables.wanted) + " peers cannot hold the " + string(variables.least) + " copies of each shard that a collection requires; set replicas=" + string(variables.least) +
+        " or more, or lower the replication factor of the collection. To turn the guard off: kubectl -n qdrant-test patch configmap q-shepherd --type merge -p '{\"data\":{\"guard\":\"off\"}}'"
+    # For an autoscaler, tend reads "cannot scale down to N now" in the status of the HorizontalPodAutoscaler.
+    - expression: "!variables.shrinks || variables.wanted >= variables.drainable"
+      reason: Invalid
+      messageExpression: >-
+        "replicas: cannot scale down to " + string(variables.wanted) + " now: " +
+        (!variables.broken ? "the shards of the pods that leave cannot be moved within their grace period" :
+        'reason' in params.data ? params.data['reason'] : "some shards lack Active replicas") +
+        ". If the autoscaler wants this, shepherd drains the pods first, while they run" +
+        ". To turn the guard off: kubectl -n qdrant-test patch configmap q-shepherd --type merge -p '{\"data\":{\"guard\":\"off\"}}'"
 ---
-# templates/test-pod.yaml
-# `helm test`: checks that all peers form one cluster with one leader, that writes and reads succeed with the API key,
-# and that requests without it are refused. Without shepherd, the test uses the server's image, which has bash but no
-# curl, and so cannot use TLS.
-apiVersion: v1
-kind: Pod
+# ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper
+# This policy refuses nothing. When the last bound policy with a ConfigMap as parameter is deleted, the API server stops
+# watching ConfigMaps for good and evaluates later policies with stale parameters (observed with Kubernetes 1.36).
+# Therefore this policy and its binding are kept when the release is uninstalled.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
 metadata:
-  name: q-qdrant-test
-  namespace: "qdrant-test"
+  name: "qdrant-test.q-qdrant.keeper"
   labels:
-    app: qdrant-test
+    app: qdrant
     app.kubernetes.io/instance: q
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/name: qdrant-test
+    app.kubernetes.io/name: qdrant
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.19.2
     helm.sh/chart: qdrant-CHART-VERSION
   annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/resource-policy: keep
 spec:
-  automountServiceAccountToken: false
-  enableServiceLinks: false
-  securityContext:
-    fsGroup: 3000
-    runAsGroup: 2000
-    runAsNonRoot: true
-    runAsUser: 1000
-    seccompProfile:
-      type: RuntimeDefault
-  restartPolicy: Never
-  serviceAccountName: "q-qdrant"
-  containers:
-    - name: test
-      image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
-      imagePullPolicy: IfNotPresent
-      args: [check]
-      env:
-        - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-        - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
-        - {name: SHEPHERD_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        - {name: SHEPHERD_STATEFULSET, value: "q-qdrant"}
-        - {name: SHEPHERD_DOMAIN, value: "q-qdrant-headless.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
-        - {name: SHEPHERD_SCHEME, value: "http"}
-        - {name: SHEPHERD_P2P_SCHEME, value: "http"}
-        - {name: SHEPHERD_API_KEY_FILE, value: /qdrant/keys/api-key}
-        - {name: SHEPHERD_ALT_API_KEY_FILE, value: /qdrant/keys/alt-api-key}
-        - {name: SHEPHERD_REPLICAS_LIMIT, value: "100"}
-        - {name: SHEPHERD_LEASE, value: "q-qdrant-stop"}
-        - {name: SHEPHERD_LOG_LEVEL, value: "info"}
-        - {name: SHEPHERD_SERVICE, value: "q-qdrant.$(SHEPHERD_NAMESPACE).svc.cluster.local"}
-        - {name: SHEPHERD_REPLICAS, value: "3"}
-      volumeMounts:
-        - {name: shepherd-keys, mountPath: /qdrant/keys, readOnly: true}
-      securityContext:
-        allowPrivilegeEscalation: false
-        capabilities:
-          drop:
-          - ALL
-        readOnlyRootFilesystem: true
-      resources:
-        limits:
-          memory: 128Mi
-        requests:
-          cpu: 10m
-          memory: 32Mi
-  volumes:
-    - name: shepherd-keys
-      projected:
-        defaultMode: 0444
-        sources:
-          - secret:
-              name: "qdrant-keys"
-              items: [{key: "api-key", path: api-key}]
-          - secret:
-              name: "qdrant-keys"
-              items: [{key: "alt-api-key", path: alt-api-key}]
-              optional: true
+  failurePolicy: Ignore
+  paramKind: {apiVersion: v1, kind: ConfigMap}
+  matchConstraints:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [statefulsets/scale]
+        resourceNames: ["q-qdrant"]
+        operations: [UPDATE]
+  validations:
+    - expression: "true"
+---
+# ValidatingAdmissionPolicy/qdrant-test.q-qdrant.revision
+# From Kubernetes 1.37 on, the StatefulSet controller deletes every unready pod of an old revision at once. During a
+# stuck upgrade, one restart of a server would then move a second peer to the broken revision. tend deletes such a pod
+# when the new revision works.
+#
+# Like the keeper, this policy stays after an uninstall, so that the API server goes on watching StatefulSets. It
+# applies only while the StatefulSet has the annotation.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: "qdrant-test.q-qdrant.revision"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  matchConstraints:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [pods]
+        operations: [DELETE]
+  matchConditions:
+    - name: controller
+      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+  variables:
+    # The API server sets maxUnavailable only where its controller has that behaviour.
+    - name: applies
+      expression: >-
+        params.metadata.?annotations[?'qdrant-shepherd.io/keep-revision'].orValue('') == 'true' &&
+        params.spec.updateStrategy.?rollingUpdate.?maxUnavailable.hasValue() &&
+        oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
+    - name: rolling
+      expression: >-
+        params.status.updateRevision != params.status.currentRevision && params.status.?updatedReplicas.orValue(0) > 0
+    - name: old
+      expression: oldObject.metadata.labels['controller-revision-hash'] == params.status.currentRevision
+    - name: stays
+      expression: int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) < params.spec.replicas
+    - name: unready
+      expression: >-
+        oldObject.status.phase == 'Running' &&
+        !oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+    # Its revision is of no use to a server that keeps crashing, and the remedy must reach it also while tend is down.
+    - name: crashLoops
+      expression: >-
+        oldObject.status.containerStatuses.exists(c,
+        c.restartCount >= 5 && c.state.?waiting.?reason.orValue('') == 'CrashLoopBackOff')
+  validations:
+    - expression: >-
+        !(variables.applies && variables.rolling && variables.old && variables.stays && variables.unready) ||
+        variables.crashLoops
+      reason: Forbidden
+      message: >-
+        an unready pod keeps its revision until the new one works. To lift this:
+        kubectl -n qdrant-test annotate statefulset q-qdrant qdrant-shepherd.io/keep-revision-
+---
+# ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "qdrant-test.q-qdrant"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  policyName: "qdrant-test.q-qdrant"
+  validationActions: [Deny]
+  paramRef:
+    name: "q-shepherd"
+    namespace: "qdrant-test"
+    parameterNotFoundAction: Allow
+---
+# ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "qdrant-test.q-qdrant.keeper"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: "qdrant-test.q-qdrant.keeper"
+  validationActions: [Audit]
+  paramRef:
+    name: "q-shepherd"
+    namespace: "qdrant-test"
+    parameterNotFoundAction: Allow
+---
+# ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.revision
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "qdrant-test.q-qdrant.revision"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.19.2
+    helm.sh/chart: qdrant-CHART-VERSION
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: "qdrant-test.q-qdrant.revision"
+  validationActions: [Deny]
+  paramRef:
+    name: "q-qdrant"
+    namespace: "qdrant-test"
+    parameterNotFoundAction: Allow
+---
+# templates/NOTES.txt
+Qdrant 1.19.2 as release q in namespace qdrant-test:
+3 to 10 peers (autoscaled), new collections keep 3 copies of each shard, and a write needs 2.
+
+Connect (docs/connect.md has a program for each language)
+  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
+  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
+  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+  dashboard        http://localhost:6333/dashboard (with the port-forward above)
+  API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
+
+Wait for startup   kubectl -n qdrant-test rollout status statefulset/q-qdrant
+Test it            helm test q -n qdrant-test
+Cluster status     kubectl -n qdrant-test exec deploy/q-shepherd -- /shepherd status
+Preview scaling    kubectl -n qdrant-test exec deploy/q-shepherd -- /shepherd plan --replicas 4
+
+A search without hnsw_ef keeps 1024 candidates, which is slow: send one, or take the lighter graph (docs/operations/indexing.md).
+
+Clients that can connect (networkPolicy.clients)
+  - podSelector:
+      matchLabels:
+        qdrant-client: "true"
+
+WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
+  Set that label in metrics.serviceMonitor.labels and metrics.prometheusRule.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
+
+Protections that are off
+  - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - volume snapshots (volumeSnapshots.enabled)
+  - backups: a deleted collection is gone for good (backup.enabled)
+
+If a pod does not become ready
+  ContainerCreating, CreateContainerConfigError   a Secret or one of its entries is missing: kubectl -n qdrant-test describe pod q-qdrant-0
+  ImagePullBackOff                                docker.io/qdrant/qdrant:v1.19.2-unprivileged cannot be pulled: image.*, imagePullSecrets
+  Pending                                         no node fits, or a claim waits for a storage class that does not exist: kubectl -n qdrant-test get pvc
