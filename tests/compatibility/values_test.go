@@ -44,7 +44,7 @@ func TestValuesFiles(t *testing.T) {
 
 			files := renderReused(t, record, file, below, profile)
 			var reused appsv1.StatefulSet
-			require.NoError(t, yaml.UnmarshalStrict([]byte(files["qdrant/templates/statefulset.yaml"]), &reused))
+			require.NoError(t, yaml.UnmarshalStrict([]byte(files["qdrant/templates/server/statefulset.yaml"]), &reused))
 			want := fresh.StatefulSet(t, chart.Fullname).Spec
 			assert.Equal(t, want.Template.ObjectMeta, reused.Spec.Template.ObjectMeta, "%s: the checksum of the settings", file)
 			assert.Equal(t, want.Template.Spec.SecurityContext, reused.Spec.Template.Spec.SecurityContext, "%s: nulls stay", file)
@@ -130,7 +130,9 @@ func TestEarlierSpellings(t *testing.T) {
 // Helm promises no order in which it renders templates.
 func TestEveryTemplateCompletesTheValues(t *testing.T) {
 	t.Parallel()
-	for _, file := range glob(t, chart.Dir(), "templates", "[^_]*") {
-		assert.True(t, bytes.HasPrefix(read(t, file), []byte(`{{- include "qdrant.values" . -}}`)), file)
+	for _, file := range chart.Loaded(t).Templates {
+		if !strings.HasPrefix(filepath.Base(file.Name), "_") {
+			assert.True(t, bytes.HasPrefix(file.Data, []byte(`{{- include "qdrant.values" . -}}`)), file.Name)
+		}
 	}
 }

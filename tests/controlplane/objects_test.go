@@ -5,8 +5,8 @@ package controlplane
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -112,11 +112,13 @@ func TestExpressionsOfPoliciesHaveTheRightTypes(t *testing.T) {
 // templatesOfObjects are the templates that render objects.
 func templatesOfObjects(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(chart.Dir(), "templates", "*.yaml"))
-	require.NoError(t, err)
-	for i, file := range files {
-		files[i] = "templates/" + filepath.Base(file)
+	var files []string
+	for _, file := range chart.Loaded(t).Templates {
+		if strings.HasSuffix(file.Name, ".yaml") {
+			files = append(files, file.Name)
+		}
 	}
+	slices.Sort(files)
 	return files
 }
 

@@ -140,7 +140,7 @@ func TestLookupHasItsPlaces(t *testing.T) {
 	t.Parallel()
 	for file, text := range templates(t) {
 		assert.Empty(t, calls(text, `rand(AlphaNum|Alpha|Numeric|Ascii|Bytes|Int)|shuffle|uuidv4|gen\w+|derivePassword|now|ago|htpasswd|bcrypt|env|expandenv`), "%s is not the same each time", file)
-		mayLookUp := slices.Contains([]string{"_replicas.tpl", "_names.tpl", "_validate-shepherd.tpl", "_validate-official.tpl"}, file)
+		mayLookUp := slices.Contains([]string{"server/_replicas.tpl", "_names.tpl", "validation/_shepherd.tpl", "validation/_official.tpl"}, file)
 		assert.Equal(t, mayLookUp, len(calls(text, `lookup`)) > 0, "%s looks things up", file)
 	}
 }

@@ -145,7 +145,7 @@ func TestEveryPathOfTheConfigIsTested(t *testing.T) {
 		assert.False(t, tested[s.path], "%s stands twice", s.path)
 		tested[s.path] = true
 	}
-	template, err := os.ReadFile(filepath.Join(chart.Dir(), "templates", "_config.tpl"))
+	template, err := os.ReadFile(filepath.Join(chart.Dir(), "templates", "server", "_config.tpl"))
 	require.NoError(t, err)
 	rows := regexp.MustCompile(`\(list "([a-z0-9_.]+)" `).FindAllSubmatch(template, -1)
 	require.NotEmpty(t, rows)

@@ -26,7 +26,7 @@ func TestGrowthHooks(t *testing.T) {
 		}},
 		"they can be left out": {values: withShepherd + "persistence: {growth: {enabled: false}}", want: func(t *testing.T, o chart.Objects) {
 			for _, object := range o.All {
-				assert.NotContains(t, object.Template, "growth-")
+				assert.NotContains(t, object.Template, "growth/")
 			}
 		}},
 	})

@@ -34,7 +34,7 @@ func TestGeneratedKeys(t *testing.T) {
 		"all of it is a hook that goes when it has succeeded": {values: withKeys + image, want: func(t *testing.T, o chart.Objects) {
 			weights := map[string]string{}
 			for _, object := range o.All {
-				if !strings.HasPrefix(object.Template, "templates/keys-") {
+				if !strings.HasPrefix(object.Template, "templates/keys/") {
 					continue
 				}
 				annotations := object.Typed.GetAnnotations()
@@ -93,7 +93,7 @@ func TestGeneratedKeys(t *testing.T) {
 			}},
 		"a Secret of the user's needs no job": {values: withShepherd + `auth: {existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {
 			for _, object := range o.All {
-				assert.False(t, strings.HasPrefix(object.Template, "templates/keys-"), object.ID())
+				assert.False(t, strings.HasPrefix(object.Template, "templates/keys/"), object.ID())
 			}
 		}},
 	})

@@ -191,12 +191,12 @@ func TestGeneratedFilesAreInSync(t *testing.T) {
 	assert.True(t, same, "the table of the chart's README.md is out of date with values.yaml: run `make generate`")
 }
 
-// templates returns the text of each template by its file name, including those in files/.
+// templates returns the text of each template by its path in templates/, and of those in files/.
 func templates(t *testing.T) map[string]string {
 	t.Helper()
 	loaded, texts := chart.Loaded(t), map[string]string{}
 	for _, file := range slices.Concat(loaded.Templates, loaded.Files) {
-		if dir, name := filepath.Split(file.Name); dir == "templates/" || dir == "files/" {
+		if name, found := strings.CutPrefix(file.Name, "templates/"); found || strings.HasPrefix(name, "files/") {
 			texts[name] = string(file.Data)
 		}
 	}

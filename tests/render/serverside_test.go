@@ -133,7 +133,7 @@ func TestServerSideApplyRefusesTheSameKeyTwice(t *testing.T) {
 		require.NoError(t, err)
 		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: chart.Fullname}}
 		return apply(t.Context(), fake.NewClientset(), chart.Object{
-			TypeMeta: metav1.TypeMeta{Kind: "StatefulSet"}, Typed: set, Text: files["templates/statefulset.yaml"],
+			TypeMeta: metav1.TypeMeta{Kind: "StatefulSet"}, Typed: set, Text: files["templates/server/statefulset.yaml"],
 		})
 	}
 	require.NoError(t, sent(`extraEnv: [{name: A, value: "1"}, {name: B, value: "2"}]`))

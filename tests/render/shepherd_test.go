@@ -51,7 +51,7 @@ func TestShepherdOff(t *testing.T) {
 	o := chart.Render(t, ``)
 	for _, object := range o.All {
 		assert.NotContains(t, object.Typed.GetName(), "shepherd", object.ID())
-		assert.NotContains(t, strings.ToLower(object.Template), "shepherd-", object.ID())
+		assert.NotContains(t, object.Template, "shepherd", object.ID())
 	}
 	pod := podSpec(t, o)
 	assert.Empty(t, pod.InitContainers)

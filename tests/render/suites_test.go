@@ -46,7 +46,7 @@ volumeSnapshots: {enabled: true}
 			accounts[typed.RoleRef.Kind+"/"+typed.RoleRef.Name] = subjects(typed.Subjects)
 		}
 	}
-	templates, err := filepath.Glob(filepath.Join(chart.Dir(), "templates", "*role.yaml"))
+	templates, err := filepath.Glob(filepath.Join(chart.Dir(), "templates", "*", "*role.yaml"))
 	require.NoError(t, err)
 	require.Len(t, rules, len(templates), "every role of the chart is rendered: %v", templates)
 	for role, rules := range rules {

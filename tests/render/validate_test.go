@@ -289,7 +289,7 @@ func TestAllMistakesAreSaidAtOnce(t *testing.T) {
 // What config may not say. Anything else may be said.
 func TestConfigMayNotContradictTheChart(t *testing.T) {
 	t.Parallel()
-	_, table, _ := strings.Cut(templates(t)["_validate-server.tpl"], "Settings that `config` cannot contain")
+	_, table, _ := strings.Cut(templates(t)["validation/_server.tpl"], "Settings that `config` cannot contain")
 	paths := regexp.MustCompile(`(?m)^  "([a-z0-9_.]+)" "`).FindAllStringSubmatch(table, -1)
 	require.NotEmpty(t, paths)
 	tested := map[string]refusal{}

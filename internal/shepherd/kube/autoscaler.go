@@ -18,7 +18,7 @@ func (c *Client) ReadAutoscaler() *Client {
 	return c
 }
 
-// refusedScale is the guard's refusal (charts/qdrant/templates/guard-policy.yaml) with the number of pods that was
+// refusedScale is the guard's refusal (charts/qdrant/templates/guard/policy.yaml) with the number of pods that was
 // asked for.
 var refusedScale = regexp.MustCompile(`cannot scale down to (\d+) now`)
 

@@ -1,7 +1,7 @@
 {{/*
 Rules that involve more than one value. Rules about a single value are in values.schema.json. Every message starts with
 the key and ends with the fix, and all messages are reported together. statefulset.yaml includes this template, so Helm
-changes nothing if a rule fails. The rules of a subject are in _validate-<subject>.tpl, which returns its messages as JSON.
+changes nothing if a rule fails. The rules of a subject are in _<subject>.tpl, which returns its messages as JSON.
 */}}
 {{- define "qdrant.validate" -}}
 {{- $wrong := .Conflicts -}}
