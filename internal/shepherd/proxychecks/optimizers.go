@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -18,6 +21,8 @@ const (
 	lookEvery = 500 * time.Millisecond
 	// absentAfter is how long a peer may be silent before it counts as absent.
 	absentAfter = 3 * time.Second
+	// telemetryRest is how many times as long as a reading of the telemetry has taken the servers are spared afterwards.
+	telemetryRest = 4
 )
 
 // connectWhenIdle returns a connection for a change once it would cancel no optimization. Qdrant forgets the deletes and
@@ -35,7 +40,7 @@ func (c caller) awaitOptimizers(ctx context.Context, asked request) error {
 	deadline := time.Now().Add(asked.wait)
 	var paused bool
 	for {
-		now, err := c.optimizations(ctx, asked.collection)
+		now, pause, err := c.optimizations(ctx, asked.collection)
 		if err != nil {
 			return err
 		}
@@ -50,42 +55,69 @@ func (c caller) awaitOptimizers(ctx context.Context, asked request) error {
 				asked.collection, asked.wait.Round(time.Second))}
 		}
 		paused = now.Running == 0
-		if err := wait.Sleep(ctx, lookEvery); err != nil {
+		if err := wait.Sleep(ctx, min(pause, time.Until(deadline)-lookEvery/2)); err != nil {
 			return err
 		}
 	}
 }
 
 // optimizations asks one server, which asks all replicas that take updates. That fails as a whole if one of them is away.
-func (c caller) optimizations(ctx context.Context, collection string) (clusterapi.OptimizationCount, error) {
+// It also returns the pause until the next look.
+func (c caller) optimizations(ctx context.Context, collection string) (count clusterapi.OptimizationCount, pause time.Duration, err error) {
 	to, err := c.connect(ctx, c.Servers, false, connectTimeout)
 	if err != nil {
-		return clusterapi.OptimizationCount{}, err
+		return count, 0, err
 	}
 	defer to.close()
 	bounded, cancel := context.WithTimeout(ctx, absentAfter)
 	defer cancel()
-	count, err := to.rest().CountOptimizations(bounded, collection)
+	// Meanwhile, so that a silent peer is waited for once, and before the telemetry, which must be recent.
+	var present []string
+	var looking errgroup.Group
+	looking.Go(func() (err error) {
+		present, err = c.presentPeers(bounded)
+		return err
+	})
+	count, err = to.rest().CountOptimizations(bounded, collection)
 	switch {
 	case err == nil || isMissing(err):
-		return count, nil
+		return count, lookEvery, nil
 	case clusterapi.HasStatus(err, http.StatusUnauthorized, http.StatusForbidden):
-		return count, refusedKey(err)
-	default:
-		count.Running, err = c.optimizingReplicas(ctx, collection)
-		return count, err
+		return count, 0, refusedKey(err)
 	}
+	if err := looking.Wait(); err != nil {
+		return count, 0, err
+	}
+	began := time.Now()
+	count.Running, err = c.optimizingReplicas(ctx, present, collection)
+	return count, lookEvery + telemetryRest*time.Since(began), err
 }
 
 // errAbsent is the answer of a peer that gives none.
 var errAbsent = errors.New("no server answers")
 
-// optimizingReplicas asks each server that answers about its own replicas.
-func (c caller) optimizingReplicas(ctx context.Context, collection string) (int, error) {
+// presentPeers returns the addresses of the servers that answer.
+func (c caller) presentPeers(ctx context.Context) ([]string, error) {
 	peers, err := c.Peers(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("looking for the servers: %w", err)
+		return nil, fmt.Errorf("looking for the servers: %w", err)
 	}
+	present := make([]string, len(peers))
+	var group sync.WaitGroup
+	for i, address := range peers {
+		group.Go(func() {
+			if to, err := c.connectIfPresent(ctx, address); err == nil {
+				to.close()
+				present[i] = address
+			}
+		})
+	}
+	group.Wait()
+	return slices.DeleteFunc(present, func(address string) bool { return address == "" }), nil
+}
+
+// optimizingReplicas asks each server about its own replicas.
+func (c caller) optimizingReplicas(ctx context.Context, peers []string, collection string) (int, error) {
 	counts, failures := make([]int, len(peers)), make([]error, len(peers))
 	var group sync.WaitGroup
 	for i, address := range peers {
