@@ -105,6 +105,15 @@ func (c *Client) Collection(ctx context.Context, name string) (Collection, error
 	return result[Collection](ctx, c, "reading collection "+name, http.MethodGet, collectionPath(name), nil)
 }
 
+// CollectionExists reports whether this peer knows a collection or an alias of that name.
+func (c *Client) CollectionExists(ctx context.Context, name string) (bool, error) {
+	type answer struct {
+		Exists bool `json:"exists"`
+	}
+	found, err := result[answer](ctx, c, "looking for collection "+name, http.MethodGet, collectionPath(name, "exists"), nil)
+	return found.Exists, err
+}
+
 // CollectionCluster returns this peer's view of the replicas of a collection.
 func (c *Client) CollectionCluster(ctx context.Context, name string) (CollectionCluster, error) {
 	act := "reading the shards of collection " + name

@@ -52,9 +52,9 @@ func (i installation) requirePointsOnEachReplica(t *testing.T, collection string
 	}
 }
 
-// TestASnapshotOverPointsIsRefused: Given a collection that was deleted by mistake, created again and written to; When its snapshot is
+// TestASnapshotOverACollectionIsRefused: Given a collection that was deleted by mistake, created again and written to; When its snapshot is
 // recovered; Then that is refused, and the two remedies of the message give every replica all points.
-func TestASnapshotOverPointsIsRefused(t *testing.T) {
+func TestASnapshotOverACollectionIsRefused(t *testing.T) {
 	slowtest.Skip(t)
 	i := installPeers(t, 3, "wal: {capacityMb: 1}")
 	const settings = `{"vectors": {"size": 64, "distance": "Dot"}, "shard_number": 1}`
@@ -73,7 +73,7 @@ func TestASnapshotOverPointsIsRefused(t *testing.T) {
 
 	code, text := upload("docs")
 	assert.Equal(t, http.StatusConflict, code)
-	assert.Regexp(t, `^\{"status":\{"error":"collection docs has points, .*under another name.*"\},"time":0\}$`, text)
+	assert.Regexp(t, `^\{"status":\{"error":"collection docs exists, .*under another name.*"\},"time":0\}$`, text)
 	location := fmt.Sprintf(`{"location": "file://%s/snapshots/docs/%s"}`, i.cluster.Servers[0].Directory, name)
 	assert.Equal(t, http.StatusConflict, i.send(t, "PUT", "/collections/docs/snapshots/recover", location).StatusCode)
 	code, text = upload("docs", "Api-Key", "wrong")
@@ -83,8 +83,10 @@ func TestASnapshotOverPointsIsRefused(t *testing.T) {
 	code, text = upload("again")
 	require.Equal(t, http.StatusOK, code, text)
 	i.requirePointsOnEachReplica(t, "again", 1000)
+	i.must(t, "POST", "/collections/docs/points/delete?wait=true", `{"filter": {}}`)
+	code, text = upload("docs")
+	assert.Equal(t, http.StatusConflict, code, "the replicas of an empty collection have clocks too: %s", text)
 	i.must(t, "DELETE", "/collections/docs", "")
-	i.must(t, "PUT", "/collections/docs?timeout=60", settings)
 	i.must(t, "PUT", "/collections/docs/snapshots/recover", location)
 	i.requirePointsOnEachReplica(t, "docs", 1000)
 

@@ -1,6 +1,6 @@
 // Package proxychecks runs beside the proxy's nginx, and looks at the cluster before the few requests that Qdrant would answer
 // with success and wrong data: a change that cancels an optimization, a snapshot that lacks shards, and a snapshot that is
-// recovered over points. It has no API key, and asks the servers with the credentials of the caller.
+// recovered over a collection. It has no API key, and asks the servers with the credentials of the caller.
 package proxychecks
 
 import (
@@ -90,7 +90,7 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) error {
 	ctx, c := r.Context(), caller{h.Options, credentials(r.Header)}
 	if asked.kind == recovery {
 		// nginx only asks, and sends the snapshot itself.
-		return c.requireNoPoints(ctx, asked.collection)
+		return c.requireAbsent(ctx, asked.collection)
 	}
 	var to *connection
 	if asked.kind == snapshot {

@@ -11,23 +11,20 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// requireNoPoints refuses the recovery of a snapshot over points. Qdrant restores it on the receiving server, and can then
-// take the other replicas for up to date.
-func (c caller) requireNoPoints(ctx context.Context, collection string) error {
+// requireAbsent refuses the recovery of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
+// other replicas only what their clocks lack. Any write advances those, also one that leaves no point, such as a payload index.
+func (c caller) requireAbsent(ctx context.Context, collection string) error {
 	to, err := c.connect(ctx, c.Snapshots, false, snapshotConnectTimeout)
 	if err != nil {
 		return err
 	}
 	defer to.close()
-	page, err := to.rest().Scroll(ctx, collection, clusterapi.ScrollRequest{Limit: 1})
-	if err != nil && !isMissing(err) {
-		return refusedKey(err)
-	}
-	if len(page.Points) > 0 {
-		return refusal{http.StatusConflict, fmt.Sprintf("collection %s has points, and nothing was changed, because a snapshot over them can reach only "+
+	exists, err := to.rest().CollectionExists(ctx, collection)
+	if exists {
+		return refusal{http.StatusConflict, fmt.Sprintf("collection %s exists, and nothing was changed, because a snapshot over it can reach only "+
 			"one replica: recover it under another name, or stop the writers and delete the collection first", collection)}
 	}
-	return nil
+	return refusedKey(err)
 }
 
 // shards counts those of a collection, and those of which a server has an Active replica.
