@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
-	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/some"
 )
 
@@ -166,7 +166,7 @@ func TestStartKnowsTheVersionOfTheServer(t *testing.T) {
 	t.Parallel()
 	digest := "sha256:" + strings.Repeat("ab", 32)
 	each(t, map[string]struct{ values, want string }{
-		"the chart's":            {``, images.Version()},
+		"the chart's":            {``, serverversion.Newest},
 		"a tag":                  {`image: {tag: v1.18.3-unprivileged}`, "1.18.3"},
 		"a tag without v":        {`image: {tag: "1.18.2"}`, "1.18.2"},
 		"a tag without a patch":  {`image: {tag: v1.18}`, "1.18.0"},

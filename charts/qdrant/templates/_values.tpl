@@ -14,6 +14,10 @@ It also sets .Deprecated and .ReplacedImage for the notes, and .Conflicts and .E
 {{- end -}}
 {{- include "qdrant.values.deprecated" (dict "root" . "behavior" $defaults.autoscaling.keys.behavior.default) -}}
 {{- include "qdrant.values.proxyImage" (dict "root" . "keys" $defaults.proxy.keys.image.keys) -}}
+{{- /* An earlier chart's default, which `--reuse-values` keeps. It named the version that the chart installs. */ -}}
+{{- if and (eq (toJson .Values.standby.serverVersions) `["1.19.0"]`) (not .Values.image.tag) (not .Values.image.digest) -}}
+{{- $_ := set .Values.standby "serverVersions" (list "1.19.0" (include "qdrant.serverVersion" .)) -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 
