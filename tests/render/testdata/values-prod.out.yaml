@@ -3956,6 +3956,7 @@ WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts wit
 
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
+  - spare replicas for shard keys: one with two replicas refuses writes while a pod restarts, unless its collection sets write_consistency_factor to 1 (collection.minReplicationFactor)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
 
