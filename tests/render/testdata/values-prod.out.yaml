@@ -3951,12 +3951,13 @@ Clients that can connect (networkPolicy.clients)
       matchLabels:
         qdrant-client: "true"
 
+Shard keys get no spare replicas: give each three replicas, or its writes fail while a pod restarts (docs/operations/scale.md).
+
 WARNING: the Prometheus of kube-prometheus-stack ignores monitors and alerts without the label release: <its Helm release>.
   Set that label in metrics.serviceMonitor.labels and metrics.prometheusRule.labels. `kubectl shepherd preflight` shows what your Prometheus selects.
 
 Protections that are off
   - TLS: requests, API keys and traffic between peers are not encrypted (tls.mode)
-  - spare replicas for shard keys: one with two replicas refuses writes while a pod restarts, unless its collection sets write_consistency_factor to 1 (collection.minReplicationFactor)
   - volume snapshots (volumeSnapshots.enabled)
   - backups: a deleted collection is gone for good (backup.enabled)
 
