@@ -429,8 +429,8 @@ fence:
 
 # -- What shepherd does in the first seconds after a node has died (docs/operations/node-failure.md). Needs shepherd.
 nodeFailure:
-  # -- The sidecars make new connections to a lost peer fail at once, and get its replicas marked Dead, so that they are
-  # recovered when it returns. That needs the fence, three peers, and no mesh. With `guard.enabled`, tend also evicts a
+  # -- The sidecars make new connections to a lost peer fail at once, and a pod that has lost its power gets its
+  # replicas recovered. That needs the fence, three peers, and no mesh. With `guard.enabled`, tend also evicts a
   # proxy on a dead node. The price is a recovery after each silence of four seconds. A change restarts the pods.
   enabled: false
 

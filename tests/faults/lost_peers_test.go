@@ -18,7 +18,7 @@ import (
 // These are parts of the sidecar's log.
 const (
 	peerLost    = "a peer is lost"
-	deactivated = "the replica of a lost peer is marked Dead"
+	deactivated = "is marked Dead"
 )
 
 // diverts resolves the name of another pod as the server does.

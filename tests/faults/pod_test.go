@@ -172,6 +172,10 @@ func (p *pod) startContainers() {
 		poll.EventuallyTrue(p.t, "the init container of "+p.name, func() bool { return !initContainer.Running() })
 		require.NoError(p.t, initContainer.Wait())
 		p.startSidecar()
+		poll.Eventually(p.t, "the startup probe of the sidecar of "+p.name, func(ctx context.Context) error {
+			_, err := p.askSidecar(ctx, 6337, "/healthz")
+			return err
+		})
 	}
 	p.startServer()
 }

@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"fmt"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store/storetest"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 )
 
@@ -60,26 +62,139 @@ func (r *release) copiedWholeShard() bool {
 	})
 }
 
+// marked counts the replicas that the sidecars have got marked Dead.
+func (r *release) marked() (n int) {
+	for _, p := range r.pods {
+		n += strings.Count(p.log("shepherd"), deactivated)
+	}
+	return n
+}
+
+// TestAPowerLossCostsNoWrite has a node that is back at once, before any peer has missed it.
 func TestAPowerLossCostsNoWrite(t *testing.T) {
 	r := startRelease(t, setup{})
 	lost := r.pods[2]
 	writer := r.losePower(lost)
-	r.awaitDead(lost, "docs")
 	lost.start()
+	lost.awaitReady()
 	r.awaitActive(0)
-	r.judge(writer).RequireNoLostWrites(t)
+	verdict := r.judge(writer)
+	verdict.RequireNoLostWrites(t)
+	assert.Empty(t, verdict.Disagreements)
 	assert.False(t, r.copiedWholeShard())
-	assert.Contains(t, r.pods[0].log("shepherd"), deactivated)
-	assert.NotContains(t, r.pods[1].log("shepherd"), deactivated)
 }
 
-func TestAQuickRebootIsCompared(t *testing.T) {
-	r := startRelease(t, setup{})
-	writer := r.losePower(r.pods[2])
-	r.pods[2].start()
+// blackOut takes the power of all nodes, of which only the last has written out the last 50 writes, and starts the others.
+func (r *release) blackOut() (late *pod) {
+	r.create("docs", 1, 3, 2)
+	early, late := r.pods[:2], r.pods[2]
+	require.NoError(r.t, late.upsert(0))
+	r.awaitFlush("docs")
+	const shard = "storage/collections/docs/0"
+	for _, p := range early {
+		p.signal(p.server, syscall.SIGSTOP)
+		run(r.t, "", "cp", "--archive", p.path(shard), p.path("written-out"))
+		p.signal(p.server, syscall.SIGCONT)
+	}
+	for id := range 50 {
+		require.NoError(r.t, early[0].upsert(1+id))
+	}
+	for _, p := range r.pods {
+		p.loseNode()
+		p.reboot()
+	}
+	for _, p := range early {
+		require.NoError(r.t, os.RemoveAll(p.path(shard)))
+		run(r.t, "", "cp", "--archive", p.path("written-out"), p.path(shard))
+		p.start()
+	}
+	r.awaitLeaderBeside(late)
+	return late
+}
+
+func TestABlackoutErasesNoOnlyCopy(t *testing.T) {
+	for name, wait := range map[string]func(*release){
+		"a node is 25 seconds late": func(r *release) { r.endure(25 * time.Second) },
+		"a node is a day late": func(r *release) {
+			for _, p := range r.pods[:2] {
+				earlier := p.claim().UncleanStart.Add(-24 * time.Hour).Format(time.RFC3339)
+				require.NoError(r.t, r.kube().AnnotateClaim(r.t.Context(), p.ordinal, map[string]*string{protocol.AnnotationUncleanStart: &earlier}))
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := startRelease(t, setup{})
+			late := r.blackOut()
+			wait(r)
+			late.start()
+			late.awaitReady()
+			r.awaitActive(0)
+			count, err := late.CountReplica(t.Context(), "docs", 0, true)
+			require.NoError(t, err)
+			require.EqualValues(t, 51, count)
+			r.awaitStatus("the replicas of shard docs/0 differ")
+		})
+	}
+}
+
+// createIdle makes collections of three shards that have been written to.
+func (r *release) createIdle(collections int) {
+	var points []clusterapi.Object
+	for id := range 24 {
+		points = append(points, clusterapi.Object{"id": id, "vector": make([]float32, 16)})
+	}
+	for i := range collections {
+		name := fmt.Sprint("idle-", i)
+		require.NoError(r.t, r.pods[0].CreateCollection(r.t.Context(), name, clusterapi.Object{"vectors": clusterapi.Object{"size": 16, "distance": "Dot"}}))
+		require.NoError(r.t, r.pods[0].Upsert(r.t.Context(), name, points...))
+		r.collections = append(r.collections, name)
+	}
 	r.awaitActive(0)
-	require.NotEmpty(t, r.judge(writer).Disagreements)
-	r.awaitStatus("the replicas of shard docs/0 differ")
+	r.awaitFlush(r.collections[len(r.collections)-1])
+}
+
+// manySmallCollections need cold vectors: with cached ones, each start reads 32 MiB for each shard.
+var manySmallCollections = setup{values: "collection: {vectorsMemory: cold}"}
+
+// cutOffUntilLost keeps a pod from its peers for longer than a short interruption.
+func (r *release) cutOffUntilLost(p *pod) {
+	others := slices.Delete(slices.Clone(r.pods), p.ordinal, p.ordinal+1)
+	p.filter(dropped.towards(others...)...)
+	r.awaitDiversion(p, true, others...)
+	r.endure(20 * time.Second)
+	p.filter()
+	p.awaitReady()
+}
+
+func TestAPartitionLeavesIdleReplicasActive(t *testing.T) {
+	r := startRelease(t, manySmallCollections)
+	r.createIdle(100)
+	before, err := r.pods[0].Cluster(t.Context())
+	require.NoError(t, err)
+	r.cutOffUntilLost(r.pods[2])
+	r.awaitActive(0)
+	after, err := r.pods[0].Cluster(t.Context())
+	require.NoError(t, err)
+	assert.Less(t, after.Raft.Commit-before.Raft.Commit, uint64(100), "each recovery takes several entries of the consensus")
+	assert.Zero(t, r.marked())
+}
+
+// TestAFullVolumeKeepsItsReplicas: Qdrant would not recover a Dead one there, and deletes would no longer make room.
+func TestAFullVolumeKeepsItsReplicas(t *testing.T) {
+	r := startRelease(t, setup{})
+	r.createIdle(1)
+	full := r.pods[2]
+	run(t, "", "fallocate", "--length", "1G", full.path("storage/ballast")) // so that the rest has room for a delete
+	full.fillVolume()
+	r.awaitStatus("PeerFull")
+	r.cutOffUntilLost(full)
+	require.True(t, r.isActiveOn(full, "idle-0"), "after a partition")
+	full.loseNode()
+	full.reboot()
+	full.start()
+	full.awaitReady()
+	require.True(t, r.isActiveOn(full, "idle-0"), "after a power loss")
+	assert.Contains(t, full.log("shepherd"), "its volume is over the quota")
 }
 
 func TestAGracefulStopBeforeARebootIsNotCompared(t *testing.T) {
@@ -121,7 +236,6 @@ func (r *release) isActiveOn(p *pod, collection string) bool {
 func TestWhichIdleReplicasAreMarkedDead(t *testing.T) {
 	r := startRelease(t, setup{})
 	lost := r.pods[2]
-	// The sidecar takes them in the order of their names.
 	for name, factor := range map[string]int{"factor-1": 1, "factor-3": 3, "written": 2} {
 		r.create(name, 1, 3, factor)
 		require.NoError(t, r.pods[0].Upsert(t.Context(), name, clusterapi.Object{"id": 1, "vector": make([]float32, 16)}))
@@ -136,25 +250,14 @@ func TestWhichIdleReplicasAreMarkedDead(t *testing.T) {
 	}
 
 	lost.loseNode()
-	r.awaitDead(lost, "written")
-	for _, name := range []string{"factor-1", "factor-3", "never-written"} {
-		assert.True(t, r.isActiveOn(lost, name), name)
-	}
-	assert.False(t, r.isActiveOn(lost, "restored"), "it has the clocks of the backup")
+	lost.reboot()
 	lost.start()
+	lost.awaitReady()
 	r.awaitActive(0)
+	assert.Equal(t, 2, r.marked())
+	// A restored collection has the clocks of the backup.
+	for _, name := range []string{"written", "restored"} {
+		assert.Regexp(t, deactivated+".*"+name+"/0", lost.log("shepherd"))
+	}
 	assert.False(t, r.copiedWholeShard())
-}
-
-// TestASlowRolloutMarksNoReplica has a pod that waits for a node, while its old address is silent.
-func TestASlowRolloutMarksNoReplica(t *testing.T) {
-	r := startRelease(t, setup{})
-	r.create("docs", 1, 3, 2)
-	require.NoError(t, r.pods[0].upsert(1))
-	r.awaitFlush("docs")
-	p := r.pods[2]
-	p.delete()
-	r.awaitDiversion(p, true, r.pods[:2]...)
-	r.endure(20 * time.Second)
-	assert.True(t, r.isActiveOn(p, "docs"))
 }

@@ -32,3 +32,28 @@ func BenchmarkReturn(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkReboot measures what the recoveries after a power loss cost the writers of one among 300 collections.
+func BenchmarkReboot(b *testing.B) {
+	r := startRelease(b, manySmallCollections)
+	r.createIdle(300)
+	lost := r.pods[2]
+	writer := r.write("idle-0", weak, 20, r.pods[:2]...)
+	lost.loseNode()
+	lost.reboot()
+	r.awaitDead(lost, "idle-0")
+	r.awaitWrites(writer)
+
+	began := time.Now()
+	lost.start()
+	lost.awaitReady()
+	b.ReportMetric(time.Since(began).Seconds(), "s-to-ready")
+	r.awaitWrites(writer)
+	writer.Stop()
+	last, pause := began, time.Duration(0)
+	for _, write := range writer.AcknowledgedSince(began) {
+		last, pause = write.Acknowledged, max(pause, write.Acknowledged.Sub(last))
+	}
+	b.ReportMetric(pause.Seconds(), "s-longest-pause")
+	b.ReportMetric(float64(r.marked()), "marked")
+}

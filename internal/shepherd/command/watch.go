@@ -45,7 +45,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.BoolVar(&o.config.Certificates.Restart, "restart-for-certificates", false, "restart the server if its certificate was renewed")
 	f.duration(&o.config.FenceAfter, "fence-after", 0, "stop the server when the pod has been isolated from its peers for this long; 0: never")
 	f.duration(&o.config.FenceAloneFor, "fence-alone-for", 19*time.Second, "with --fence-after: how long to stop a server that acknowledges writes alone")
-	f.BoolVar(&o.config.NodeFailure, "node-failure", false, "make connections to a lost peer fail at once, get its replicas marked Dead, and report a start after a power loss")
+	f.BoolVar(&o.config.NodeFailure, "node-failure", false, "make connections to a lost peer fail at once, and get the pod's own replicas marked Dead after a power loss")
 	f.StringVar(&o.auditDirectory, "audit-directory", "", "directory of the audit log, which shepherd audit searches while a peer is down")
 	f.BoolVar(&o.auditShipped, "audit-ship", false, "export how much of the audit log has yet to be shipped")
 	f.duration(&o.config.APIWait, "api-wait", watch.DefaultAPIWait, "how long to wait for an unreachable API server")

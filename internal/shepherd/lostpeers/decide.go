@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
 )
 
@@ -24,9 +25,9 @@ type peer struct {
 	ips      []string
 	resolved time.Time
 	count    silence.Count
-	// findsSilent is the opinion of its sidecar, which was asked for it at asked.
-	findsSilent []string
-	asked       time.Time
+	// opinion is that of its sidecar, which was asked for it at asked.
+	opinion protocol.Opinion
+	asked   time.Time
 	// lost is since when its name is diverted, or zero.
 	lost time.Time
 }
@@ -42,7 +43,7 @@ func agreed(suspect *peer, others map[int]*peer, now time.Time) bool {
 	votes, members := 1, len(others)+1
 	for _, other := range others {
 		current := now.Sub(other.asked) < opinionLife
-		if other != suspect && current && slices.Contains(other.findsSilent, suspect.host) {
+		if other != suspect && current && slices.Contains(other.opinion.Silent, suspect.host) {
 			votes++
 		}
 	}

@@ -2,14 +2,9 @@ package lostpeers
 
 import (
 	"context"
-	"encoding/json"
-	"io"
 	"net"
-	"net/http"
-	"slices"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
 )
 
@@ -21,8 +16,6 @@ const (
 	resolveEvery = 30 * time.Second
 	// askTimeout bounds a look-up, and a request for an opinion.
 	askTimeout = time.Second
-	// mostOpinionBytes is enough for the names of all pods.
-	mostOpinionBytes = 64 << 10
 )
 
 // round begins its requests, and waits for none. The probes use the last known addresses, so an outage of DNS silences nobody.
@@ -72,49 +65,4 @@ func (w *Watch) resolve(ctx context.Context, p *peer) {
 	if err == nil && len(ips) > 0 {
 		w.update(func() { p.ips = ips })
 	}
-}
-
-// askForOpinion leaves none for a sidecar that does not answer, or that is of an earlier release.
-func (w *Watch) askForOpinion(ctx context.Context, p *peer, ip string) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	asked := time.Now()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+net.JoinHostPort(ip, sidecarPort)+protocol.OpinionPath, nil)
-	if err != nil {
-		return
-	}
-	// A transport lets its dials outlive their requests, and they would pile up before a silent pod.
-	dial := func(_ context.Context, network, address string) (net.Conn, error) {
-		return w.options.Dial(ctx, network, address)
-	}
-	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
-		return
-	}
-	defer func() { _ = response.Body.Close() }()
-	var opinion protocol.Opinion
-	err = json.NewDecoder(io.LimitReader(response.Body, mostOpinionBytes)).Decode(&opinion)
-	if err != nil || opinion.Of != p.host {
-		return
-	}
-	w.update(func() {
-		if asked.After(p.asked) {
-			p.findsSilent, p.asked = opinion.Silent, asked
-		}
-	})
-}
-
-// ServeHTTP answers with the sidecar's own opinion.
-func (w *Watch) ServeHTTP(response http.ResponseWriter, _ *http.Request) {
-	opinion := protocol.Opinion{Of: w.host(w.options.Ordinal), Silent: []string{}}
-	w.mu.Lock()
-	for _, p := range w.peers {
-		if p.silent() {
-			opinion.Silent = append(opinion.Silent, p.host)
-		}
-	}
-	w.mu.Unlock()
-	slices.Sort(opinion.Silent)
-	response.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(response).Encode(opinion)
 }

@@ -42,6 +42,8 @@ type Watch struct {
 	mu sync.Mutex
 	// peers are the other members, by their ordinals.
 	peers map[int]*peer
+	// bootReported is that of the own protocol.Opinion.
+	bootReported bool
 }
 
 // New returns a Watch that knows no peer yet.
@@ -74,23 +76,13 @@ func (w *Watch) SetPeers(members []clusterapi.Peer) {
 	}
 }
 
-// Lost describes a lost peer.
-type Lost struct {
-	Ordinal int
-	Since   time.Time
-	// IPs are the addresses that are silent. Its pod may have been replaced by one with another address.
-	IPs []string
-	// Agreed is true if a majority still finds it silent.
-	Agreed bool
-}
-
-// Lost returns the lost peers, in order of their ordinals.
-func (w *Watch) Lost() (lost []Lost) {
+// Lost returns the ordinals of the lost peers, in order.
+func (w *Watch) Lost() (lost []int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, ordinal := range slices.Sorted(maps.Keys(w.peers)) {
-		if p := w.peers[ordinal]; !p.lost.IsZero() {
-			lost = append(lost, Lost{Ordinal: ordinal, Since: p.lost, IPs: p.ips, Agreed: agreed(p, w.peers, time.Now())})
+		if !w.peers[ordinal].lost.IsZero() {
+			lost = append(lost, ordinal)
 		}
 	}
 	return lost
@@ -126,8 +118,8 @@ func (w *Watch) update(change func()) {
 
 func (w *Watch) divert(context.Context) {
 	var names []string
-	for _, lost := range w.Lost() {
-		names = append(names, w.host(lost.Ordinal))
+	for _, ordinal := range w.Lost() {
+		names = append(names, w.host(ordinal))
 	}
 	if len(names) == 0 && w.clean {
 		return

@@ -188,8 +188,6 @@ func TestALostPeerReturns(t *testing.T) {
 	})
 	withRelease(t, "only to the other peer", 3, func(t *testing.T, r *release) {
 		assert.NotEmpty(t, r.after(time.Minute, dead))
-		assert.True(t, r.watches[0].Lost()[0].Agreed)
 		assert.NotEmpty(t, r.after(time.Second, faults{cut: []int{0, 2}}))
-		assert.False(t, r.watches[0].Lost()[0].Agreed, "so its replicas stay as they are")
 	})
 }

@@ -7,11 +7,13 @@ import (
 // OpinionPath is where a sidecar serves its Opinion, on the port of its metrics.
 const OpinionPath = "/opinion/v1"
 
-// Opinion has the peers that one sidecar finds silent. Both fields have host names, because another release's pod may have got
+// Opinion has the peers that one sidecar finds silent. It names them by their hosts, because another release's pod may have got
 // the address at which it was asked.
 type Opinion struct {
 	Of     string   `json:"of"`
 	Silent []string `json:"silent"`
+	// BootReported is true once the sidecar's claim has AnnotationUncleanStart for the present start, or needs none.
+	BootReported bool `json:"bootReported,omitempty"`
 }
 
 // Annotations of a data claim for the failure of a node.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
@@ -22,22 +23,49 @@ const BootFile = "boot-id-v1"
 // DefaultBootID is where Linux has the id of the running kernel.
 const DefaultBootID = "/proc/sys/kernel/random/boot_id"
 
-// followBoots reports a start on another kernel that followed no graceful stop, and records a graceful one when the context ends.
-func (w *watcher) followBoots(ctx context.Context) {
-	running, err := os.ReadFile(w.options.BootID)
-	if err != nil {
-		w.options.Log.Warn("reading the boot id, without which a power loss goes unnoticed", "error", err.Error())
-		return
+// markFor is how long the server's start waits for the API server, and for marks to begin.
+const markFor = 10 * time.Second
+
+// boot is how the pod's start relates to the last one.
+type boot int
+
+const (
+	unknownBoot boot = iota
+	// sameBoot: only a container or the pod has ended, so the kernel has all writes.
+	sameBoot
+	// cleanBoot follows a graceful stop, or is the first.
+	cleanBoot
+	// uncleanBoot is on another kernel, and follows no graceful stop.
+	uncleanBoot
+)
+
+// checkBoot runs before the sidecar passes its startup probe, and so before the server starts.
+func (w *watcher) checkBoot(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, markFor)
+	defer cancel()
+	found, _ := w.recordBoot(ctx) // followBoots repeats it, and logs the error
+	switch found {
+	case uncleanBoot:
+		w.deactivateOwn(ctx)
+	case cleanBoot:
+		if err := w.storeUncleanStarts(ctx); err != nil {
+			w.options.Log.Warn("storing which other pods have lost their power", logfield.Error(err))
+		}
+	case sameBoot, unknownBoot:
 	}
-	began := time.Now().UTC()
-	err = wait.Until(ctx, "the record of the boot id", wait.Options{Every: w.options.PeersInterval}, func(ctx context.Context) error {
-		err := w.recordBoot(ctx, strings.TrimSpace(string(running)), began)
+}
+
+// followBoots records the boot if checkBoot could not, and a graceful stop when the context ends.
+func (w *watcher) followBoots(ctx context.Context) {
+	err := wait.Until(ctx, "the record of the boot id", wait.Options{Every: w.options.PeersInterval}, func(ctx context.Context) error {
+		_, err := w.recordBoot(ctx)
 		w.complain("volume", err)
 		return err
 	})
 	if err != nil {
 		return // the file stays as it is, for the next start
 	}
+	w.lostPeers.SetBootReported()
 	<-ctx.Done()
 	if err := w.recordGracefulStop(context.WithoutCancel(ctx)); err != nil {
 		w.options.Log.Warn("recording the graceful stop", "error", err.Error())
@@ -45,23 +73,33 @@ func (w *watcher) followBoots(ctx context.Context) {
 }
 
 // recordBoot replaces the id of an earlier kernel only after the claim tells of it, so that no crash in between hides it.
-func (w *watcher) recordBoot(ctx context.Context, running string, began time.Time) error {
-	text, err := os.ReadFile(start.NotePath(w.options.Storage, BootFile))
+func (w *watcher) recordBoot(ctx context.Context) (boot, error) {
+	text, err := os.ReadFile(w.options.BootID)
+	if err != nil {
+		return unknownBoot, fmt.Errorf("reading the boot id, without which a power loss goes unnoticed: %w", err)
+	}
+	running := strings.TrimSpace(string(text))
+	text, err = os.ReadFile(start.NotePath(w.options.Storage, BootFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("reading the last boot id: %w", err)
+		return unknownBoot, fmt.Errorf("reading the last boot id: %w", err)
 	}
-	last := strings.TrimSpace(string(text))
-	if last == running {
-		return nil
-	}
-	if last != "" {
-		annotations := map[string]*string{protocol.AnnotationUncleanStart: new(began.Format(time.RFC3339))}
+	found := cleanBoot
+	switch last := strings.TrimSpace(string(text)); last {
+	case running:
+		return sameBoot, nil
+	case "":
+	default:
+		found = uncleanBoot
+		annotations := map[string]*string{protocol.AnnotationUncleanStart: new(time.Now().UTC().Format(time.RFC3339))}
 		if err := w.options.Kubernetes.AnnotateClaim(ctx, w.ordinal, annotations); err != nil {
-			return err
+			return unknownBoot, err
 		}
-		w.options.Log.Warn("the pod starts on another kernel after a stop that was not graceful, so tend compares its replicas")
+		w.options.Log.Warn("the pod starts on another kernel after a stop that was not graceful, as after a power loss")
 	}
-	return start.WriteNote(w.options.Storage, BootFile, running+"\n")
+	if err := start.WriteNote(w.options.Storage, BootFile, running+"\n"); err != nil {
+		return unknownBoot, err
+	}
+	return found, nil
 }
 
 // recordGracefulStop does nothing if only the sidecar ends. In a pod that stops, Kubernetes ends it after the server.

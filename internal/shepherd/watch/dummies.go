@@ -60,9 +60,12 @@ func (w *watcher) answerDummies(response http.ResponseWriter, request *http.Requ
 }
 
 func (w *watcher) recoveryLimits(ctx context.Context) recoveryLimits {
+	return recoveryLimits{room: w.room(), version: serverversion.Parse(w.options.ServerVersion), paused: w.paused(ctx)}
+}
+
+func (w *watcher) room() plan.Room {
 	free, size, err := w.options.Space(w.options.Storage)
-	room := plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
-	return recoveryLimits{room: room, version: serverversion.Parse(w.options.ServerVersion), paused: w.paused(ctx)}
+	return plan.Room{Known: err == nil, Free: int64(free), Size: int64(size)}
 }
 
 // paused is false while the API server does not answer, so that replicas heal without it.
@@ -151,7 +154,7 @@ func (w *watcher) deactivateDummy(ctx context.Context, p topology.ClusterState, 
 	w.options.Log.Info("a damaged replica is marked Dead, so that the server recovers it", logfield.Shard(d.name.String()))
 }
 
-// abortTransfersFrom ends the transfers from a replica that will never send: a Dummy, or one on a lost peer.
+// abortTransfersFrom ends the transfers from a replica that will never send: a Dummy, or one whose server has yet to start.
 func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterState, name plan.ShardName, own clusterapi.PeerID) {
 	quorum, _ := p.Quorum()
 	other := slices.IndexFunc(p.Members, func(m topology.Member) bool { return m.ID != own && p.Live(m.ID) })
@@ -165,7 +168,7 @@ func (w *watcher) abortTransfersFrom(ctx context.Context, p topology.ClusterStat
 			continue
 		}
 		if err := client.AbortTransfer(ctx, name.Collection, name.Shard, t.From, t.To); err != nil {
-			w.options.Log.Warn("aborting a transfer from a damaged or lost replica", logfield.Shard(name.String()), "error", err.Error())
+			w.options.Log.Warn("aborting a transfer from a replica that cannot send", logfield.Shard(name.String()), "error", err.Error())
 		}
 	}
 }

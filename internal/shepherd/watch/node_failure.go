@@ -16,10 +16,9 @@ func (w *watcher) followNodeFailures(ctx context.Context) {
 	defer running.Wait()
 	running.Go(func() { w.lostPeers.Run(ctx) })
 	running.Go(func() { w.followBoots(ctx) })
-	running.Go(func() { rounds.Repeat(ctx, time.Second, nil, w.deactivateLost) })
 	var told []int
 	rounds.Repeat(ctx, time.Second, nil, func(ctx context.Context) {
-		lost := w.lostOrdinals()
+		lost := w.lostPeers.Lost()
 		w.metrics.lostPeers.Set(float64(len(lost)))
 		report := protocol.LostPeers{Pod: w.options.PodUID, Ordinals: lost}
 		if !slices.Equal(lost, told) && w.tell(ctx, protocol.AnnotationLostPeers, report.String()) {

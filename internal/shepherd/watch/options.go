@@ -64,7 +64,7 @@ type Options struct {
 	FenceAloneFor time.Duration
 	Domain        string
 	Dial          fence.Dialer
-	// NodeFailure diverts the names of lost peers, gets their replicas marked Dead, and reports a start after a power loss, by the
+	// NodeFailure diverts the names of lost peers, and gets the own replicas marked Dead after a power loss, which it tells by the
 	// boot id in the file BootID.
 	NodeFailure bool
 	BootID      string

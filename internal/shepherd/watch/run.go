@@ -68,6 +68,9 @@ func Run(ctx context.Context, options Options) error {
 	if err != nil {
 		return err
 	}
+	if w.options.NodeFailure {
+		w.checkBoot(ctx)
+	}
 	servers, err := w.serve(ctx)
 	if err != nil {
 		return err
