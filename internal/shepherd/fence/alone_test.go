@@ -82,3 +82,18 @@ func TestExamine(t *testing.T) {
 		})
 	}
 }
+
+func TestAServerThatLoadsAfterAFenceIsGone(t *testing.T) {
+	t.Parallel()
+	withRelease(t, func(r *release) {
+		isGone := func() bool {
+			gone, _ := r.fences[0].Examine(context.Background(), []int{1}, round)
+			return gone
+		}
+		r.fences[1].FenceAlone("a lone write")
+		assert.Empty(t, r.after(10*time.Minute, faults{slowLoads: true}))
+		assert.True(t, isGone())
+		r.after(10*round, faults{})
+		assert.False(t, isGone())
+	})
+}

@@ -12,7 +12,7 @@ type Standing int
 const (
 	Unknown  Standing = iota // it may run and have a majority
 	Reached                  // its pod accepts connections, or is the sidecar's own
-	Gone                     // Kubernetes shows that its server does not run
+	Gone                     // its server does not run, or still loads its collections
 	Isolated                 // it reports that it reaches no majority either
 	Fenced                   // as Isolated, and it has fenced its server for that
 )

@@ -107,7 +107,7 @@ func (f *Fence) SetPeers(peers []clusterapi.Peer) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.state.Members = slices.Compact(members)
+	f.state.Members, f.state.Loading = slices.Compact(members), time.Time{}
 }
 
 // Fenced reports whether the server is fenced, and why.
@@ -170,6 +170,9 @@ func (f *Fence) judge(members []int, reached []bool) {
 	if f.state.Renewed = now; f.state.Since.IsZero() {
 		f.state.Since = now
 	}
+	if !f.state.Loading.IsZero() {
+		f.state.Loading = now
+	}
 	held := now.Before(f.state.Until) && !c.Exempt
 	f.enforce(Decide(c), held, now)
 	maps.DeleteFunc(f.inquired, func(_ int, until time.Time) bool { return now.After(until) })
@@ -212,7 +215,7 @@ func (f *Fence) lift(why string, now time.Time) {
 		f.options.Log.Error("lifting the fence: "+err.Error(), "error", err.Error())
 		return
 	}
-	f.state.Lifted, f.state.Until = now, time.Time{}
+	f.state.Lifted, f.state.Loading, f.state.Until = now, now, time.Time{}
 	f.against = 0
 	f.options.Log.Info("lifting the fence: "+why, "after", now.Sub(f.state.Fenced).Round(time.Second).String())
 }

@@ -56,6 +56,8 @@ type faults struct {
 	// sides has the side of a cut that each pod is on.
 	sides                             [3]int
 	noDNS, noAPI, noSidecars, starved bool
+	// slowLoads keeps the servers from answering after a fence.
+	slowLoads bool
 	// pod is the status of all pods.
 	pod kube.Pod
 }
@@ -124,7 +126,11 @@ func (r *release) after(d time.Duration, f faults) (fenced []int) {
 	r.mu.Lock()
 	r.faults = f
 	r.mu.Unlock()
-	<-time.After(d)
+	for range d / round {
+		<-time.After(round)
+		r.answer()
+	}
+	<-time.After(d % round)
 	for ordinal, fence := range r.fences {
 		if is, _ := New(fence.options).Fenced(); is { // as a restarted sidecar finds it
 			fenced = append(fenced, ordinal)
@@ -133,6 +139,17 @@ func (r *release) after(d time.Duration, f faults) (fenced []int) {
 	return fenced
 }
 
+// answer lets the servers answer that are neither fenced nor slow to load.
+func (r *release) answer() {
+	for _, fence := range r.fences {
+		if fenced, _ := fence.Fenced(); !fenced && !r.now().slowLoads {
+			fence.SetPeers(members)
+		}
+	}
+}
+
+var members = []clusterapi.Peer{{URI: "http://q-0.headless:6335/"}, {URI: "http://q-1.headless:6335/"}, {URI: "http://q-2.headless:6335/"}}
+
 const aloneFor = 19 * time.Second
 
 func (r *release) newFence(t *testing.T, ordinal int) *Fence {
@@ -140,7 +157,7 @@ func (r *release) newFence(t *testing.T, ordinal int) *Fence {
 		After: 5 * time.Second, AloneFor: aloneFor, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
 		Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
 	})
-	f.SetPeers([]clusterapi.Peer{{URI: "http://q-0.headless:6335/"}, {URI: "http://q-1.headless:6335/"}, {URI: "http://q-2.headless:6335/"}})
+	f.SetPeers(members)
 	return f
 }
 
@@ -172,6 +189,7 @@ func TestRun(t *testing.T) {
 		"each pod is cut off":             {faults: faults{sides: [3]int{0, 1, 2}}, soon: []int{0, 1, 2}},
 		"the other containers have ended": {faults: faults{sides: cut, pod: kube.Pod{Crashing: true}}},
 		"the other pods start slowly":     {faults: faults{sides: cut, pod: kube.Pod{Starting: true}}},
+		"the other servers still load":    {faults: faults{sides: cut, pod: kube.Pod{Loading: true}}},
 		"no DNS and no API server":        {faults: faults{noDNS: true, noAPI: true}},
 		"a policy closes the sidecars":    {faults: faults{noSidecars: true}},
 		"no CPU time":                     {faults: faults{starved: true}},

@@ -33,7 +33,7 @@ const goneFor = time.Minute
 // standing returns that of a peer that is not reached.
 func (e evidence) standing(now time.Time) Standing {
 	switch report := e.claim.Isolation; {
-	case e.gone && now.Sub(e.at) < goneFor:
+	case e.gone && now.Sub(e.at) < goneFor, report.IsLoading(now):
 		return Gone
 	case !report.Current(now):
 		return Unknown
@@ -94,7 +94,7 @@ func (f *Fence) read(ctx context.Context, ordinal int) error {
 	if err != nil && !kube.IsNotFound(err) {
 		return err
 	}
-	e.gone, e.ip = err != nil || pod.ServerEnded(), pod.IP
+	e.gone, e.ip = err != nil || pod.ServerAway(), pod.IP
 	e.claim, _, err = f.options.Kubernetes.Claim(ctx, ordinal)
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -106,6 +106,7 @@ func readPod(names Names, object *corev1.Pod) Pod {
 			pod.Restarts = int(status.RestartCount)
 			pod.Crashing = crashing(status)
 			pod.Waiting = status.State.Waiting != nil
+			pod.Loading = status.State.Running != nil && status.Started != nil && !*status.Started
 		}
 	}
 	return pod

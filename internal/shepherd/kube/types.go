@@ -101,6 +101,8 @@ type Pod struct {
 	Crashing bool
 	// Waiting: the kubelet has yet to start the server's container.
 	Waiting bool
+	// Loading: that container runs, and has yet to pass its startup probe.
+	Loading bool
 	// Cause is the result of Diagnose.
 	Cause string
 	IP    string
@@ -114,9 +116,9 @@ type Pod struct {
 	Changed time.Time
 }
 
-// ServerEnded reports whether Kubernetes shows that the server does not run. The status of a pod on a node that does not report
-// still says that it runs.
-func (p Pod) ServerEnded() bool { return p.Starting || p.Waiting || p.Crashing }
+// ServerAway reports whether Kubernetes shows that the server does not run, or still loads its collections. The status of a pod on
+// a node that does not report still says that it runs.
+func (p Pod) ServerAway() bool { return p.Starting || p.Waiting || p.Crashing || p.Loading }
 
 // Claim has the properties of a data claim that shepherd uses.
 type Claim struct {

@@ -28,6 +28,9 @@ type Isolation struct {
 	// Alone is true if that fence began because the server acknowledged writes alone. Such a fence counts as an isolation
 	// while it lasts.
 	Alone bool `json:"alone,omitempty"`
+	// Loading is renewed from the end of a fence until the server answers. Kubernetes does not show that start, because the
+	// container stays.
+	Loading time.Time `json:"loading,omitzero"`
 }
 
 // Reason returns the reason of the last fence as a value of a label.
@@ -42,6 +45,9 @@ func (i Isolation) Reason() string {
 func (i Isolation) Current(now time.Time) bool {
 	return !i.Since.IsZero() && now.Sub(i.Renewed).Abs() < IsolationLife
 }
+
+// IsLoading reports whether the server has yet to answer after a fence.
+func (i Isolation) IsLoading(now time.Time) bool { return now.Sub(i.Loading).Abs() < IsolationLife }
 
 // IsFenced reports whether the server was fenced at the time of the report.
 func (i Isolation) IsFenced() bool { return !i.Fenced.IsZero() && i.Lifted.IsZero() }
