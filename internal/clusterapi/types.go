@@ -79,8 +79,9 @@ func (c Consensus) Restart() int {
 // MessageSendFailure counts the messages that did not reach a peer since the
 // last one that did.
 type MessageSendFailure struct {
-	Count       int    `json:"count"`
-	LatestError string `json:"latest_error"`
+	Count                int       `json:"count"`
+	LatestError          string    `json:"latest_error"`
+	LatestErrorTimestamp time.Time `json:"latest_error_timestamp"`
 }
 
 // UnmarshalJSON converts the server's map of peers, which is keyed by id, to a list in order of ids.

@@ -26,6 +26,8 @@ type network struct {
 	// hosts counts the addresses that are given out, and names has the address of each name.
 	hosts atomic.Int32
 	names sync.Map
+	// late has the earlier address that DNS still gives for a name.
+	late sync.Map
 }
 
 var networks atomic.Int32
@@ -72,7 +74,11 @@ func (n *network) serveDNS(queries net.PacketConn) {
 func (n *network) resolve(query dnsmessage.Message) *dnsmessage.Message {
 	question := query.Questions[0]
 	answer := &dnsmessage.Message{Header: dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true}, Questions: query.Questions}
-	ip, known := n.names.Load(strings.TrimSuffix(question.Name.String(), "."))
+	name := strings.TrimSuffix(question.Name.String(), ".")
+	ip, known := n.late.Load(name)
+	if !known {
+		ip, known = n.names.Load(name)
+	}
 	if !known {
 		answer.RCode = dnsmessage.RCodeNameError
 		return answer

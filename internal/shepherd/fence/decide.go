@@ -23,6 +23,8 @@ type Case struct {
 	Peers []Standing
 	// HasFenced is true if the server was fenced at any time since it last reached a majority.
 	HasFenced bool
+	// Unreachable is true if a majority cannot reach the pod, whatever it reaches itself.
+	Unreachable bool
 	// Exempt is true if an operator wants the server to run.
 	Exempt bool
 }
@@ -40,6 +42,8 @@ func Decide(c Case) Verdict {
 	others := len(c.Peers) - reached - c.count(Gone)
 	reaches := fmt.Sprintf("it reaches %d of %d peers, counting itself", reached, len(c.Peers))
 	switch {
+	case c.Unreachable && !c.Exempt:
+		return Verdict{Fence: true, Why: "a majority of the peers cannot reach it"}
 	case !c.isolated():
 		return Verdict{Why: reaches}
 	case c.Exempt:

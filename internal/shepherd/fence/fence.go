@@ -16,6 +16,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lostpeers"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
@@ -46,6 +47,8 @@ type Options struct {
 	Domain     string
 	Dial       Dialer
 	Kubernetes Kubernetes
+	// Reception returns what the other sidecars say of the pod.
+	Reception func() lostpeers.Reception
 	// Shared is the directory of File.
 	Shared string
 	Log    *slog.Logger
@@ -154,10 +157,13 @@ func (f *Fence) probe(ctx context.Context) {
 }
 
 func (f *Fence) judge(members []int, reached []bool) {
+	reception := f.options.Reception()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now().UTC()
 	c := Case{HasFenced: f.state.HasFenced(), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
+	// Only the leader still sends messages to a fenced server.
+	c.Unreachable = reception.Failing || reception.Silent && f.state.IsFenced()
 	f.unreached = nil
 	for i, ordinal := range members {
 		f.ips[ordinal] = f.probers[ordinal].ip
@@ -176,7 +182,7 @@ func (f *Fence) judge(members []int, reached []bool) {
 	held := now.Before(f.state.Until) && !c.Exempt
 	f.enforce(Decide(c), held, now)
 	maps.DeleteFunc(f.inquired, func(_ int, until time.Time) bool { return now.After(until) })
-	if c.isolated() || f.state.IsFenced() {
+	if c.isolated() || c.Unreachable || f.state.IsFenced() {
 		return
 	}
 	f.state.Since, f.state.Renewed = time.Time{}, time.Time{}

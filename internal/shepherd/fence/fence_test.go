@@ -14,6 +14,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lostpeers"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
 
@@ -57,7 +58,8 @@ type faults struct {
 	sides                             [3]int
 	noDNS, noAPI, noSidecars, starved bool
 	// slowLoads keeps the servers from answering after a fence.
-	slowLoads bool
+	slowLoads  bool
+	receptions [3]lostpeers.Reception
 	// pod is the status of all pods.
 	pod kube.Pod
 }
@@ -155,7 +157,8 @@ const aloneFor = 19 * time.Second
 func (r *release) newFence(t *testing.T, ordinal int) *Fence {
 	f := New(Options{
 		After: 5 * time.Second, AloneFor: aloneFor, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
-		Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+		Reception: func() lostpeers.Reception { return r.now().receptions[ordinal] },
+		Dial:      r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
 	})
 	f.SetPeers(members)
 	return f
@@ -205,6 +208,25 @@ func TestRun(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAOneWayCut(t *testing.T) {
+	t.Parallel()
+	silent := faults{receptions: [3]lostpeers.Reception{1: {Silent: true}}}
+	failing := faults{receptions: [3]lostpeers.Reception{1: {Silent: true, Failing: true}}}
+	withRelease(t, func(r *release) {
+		assert.Empty(t, r.after(time.Minute, silent), "only new connections are dropped")
+		assert.Equal(t, []int{1}, r.after(6*time.Second, failing))
+		assert.Equal(t, []int{1}, r.after(time.Minute, silent))
+		assert.Empty(t, r.after(3*time.Second, faults{}))
+
+		r.mu.Lock()
+		r.claims[1].UnfencedUntil = time.Now().Add(time.Hour)
+		r.mu.Unlock()
+		for range 20 {
+			assert.Empty(t, r.after(round, failing), "an operator has lifted the fence")
+		}
+	})
 }
 
 func TestStoredIsolation(t *testing.T) {

@@ -16,18 +16,26 @@ const (
 	lostAfter = 2500 * time.Millisecond
 	// opinionLife is how long an opinion counts from when it was asked for.
 	opinionLife = 1500 * time.Millisecond
+	// askEvery is how often an opinion is asked for without a suspicion. A pod that only receives nothing has none.
+	askEvery = time.Second
+	// failingFor is how long a failed message of the server counts. The sidecar's look at the server can be seconds late.
+	failingFor = 10 * time.Second
 )
 
 // peer is what the sidecar knows about another member.
 type peer struct {
 	host string
-	// ips are the last addresses that DNS has given, at resolved.
-	ips      []string
-	resolved time.Time
-	count    silence.Count
+	// ips are the last addresses that DNS has given, at resolved. They have changed at moved.
+	ips             []string
+	resolved, moved time.Time
+	count           silence.Count
+	// failed is when the last message of the own server to it has failed; zero if one has got through since.
+	failed time.Time
 	// opinion is that of its sidecar, which was asked for it at asked.
 	opinion protocol.Opinion
 	asked   time.Time
+	// asking is when the last request for it began.
+	asking time.Time
 	// lost is since when its name is diverted, or zero.
 	lost time.Time
 }
@@ -60,4 +68,26 @@ func lostSince(p *peer, others map[int]*peer, now time.Time) time.Time {
 	default:
 		return p.lost
 	}
+}
+
+// Reception is what a majority of the members says of the sidecar's own pod.
+type Reception struct {
+	// Silent is true if they find it silent at its present address. Failing is true if their servers' messages to it fail
+	// too, which a firewall that only drops new connections does not cause.
+	Silent, Failing bool
+}
+
+func reception(host string, ips []string, others map[int]*peer, now time.Time) Reception {
+	silent, failing, members := 0, 0, len(others)+1
+	for _, other := range others {
+		present := slices.ContainsFunc(other.opinion.SilentAt, func(ip string) bool { return slices.Contains(ips, ip) })
+		if !present || now.Sub(other.asked) >= opinionLife {
+			continue
+		}
+		silent++
+		if slices.Contains(other.opinion.Failing, host) {
+			failing++
+		}
+	}
+	return Reception{Silent: 2*silent > members, Failing: 2*failing > members}
 }

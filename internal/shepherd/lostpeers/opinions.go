@@ -20,14 +20,28 @@ func (w *Watch) ServeHTTP(response http.ResponseWriter, _ *http.Request) {
 	w.mu.Lock()
 	opinion := protocol.Opinion{Of: w.host(w.options.Ordinal), Silent: []string{}, BootReported: w.bootReported}
 	for _, p := range w.peers {
-		if p.silent() {
-			opinion.Silent = append(opinion.Silent, p.host)
+		if !p.silent() {
+			continue
+		}
+		opinion.Silent = append(opinion.Silent, p.host)
+		if time.Since(p.moved) >= lostAfter {
+			opinion.SilentAt = append(opinion.SilentAt, p.ips...)
+		}
+		if time.Since(p.failed) < failingFor {
+			opinion.Failing = append(opinion.Failing, p.host)
 		}
 	}
 	w.mu.Unlock()
 	slices.Sort(opinion.Silent)
 	response.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(response).Encode(opinion)
+}
+
+// Reception returns what the others say of the own pod.
+func (w *Watch) Reception() Reception {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return reception(w.host(w.options.Ordinal), w.options.IPs, w.peers, time.Now())
 }
 
 // SetBootReported tells the other sidecars that the pod's claim has its unclean start, if this start was one.

@@ -3,6 +3,7 @@ package lostpeers
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
@@ -25,7 +26,7 @@ func (w *Watch) round(ctx context.Context) {
 	now := time.Now()
 	suspicious := false
 	for _, p := range w.peers {
-		suspicious = suspicious || p.count.Silent() > 0
+		suspicious = suspicious || p.count.Silent() > 0 || len(p.opinion.Silent) > 0
 	}
 	for _, p := range w.peers {
 		ips, ports := p.ips, []string{sidecarPort}
@@ -37,7 +38,8 @@ func (w *Watch) round(ctx context.Context) {
 			p.resolved = now
 			w.requests.Go(func() { w.resolve(ctx, p) })
 		}
-		if suspicious && p.count.Accepting() > 0 {
+		if due := suspicious || now.Sub(p.asking) >= askEvery; due && p.count.Accepting() > 0 {
+			p.asking = now
 			w.requests.Go(func() { w.askForOpinion(ctx, p, ips[0]) })
 		}
 	}
@@ -62,7 +64,13 @@ func (w *Watch) resolve(ctx context.Context, p *peer) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	ips, err := w.options.Lookup(ctx, p.host)
-	if err == nil && len(ips) > 0 {
-		w.update(func() { p.ips = ips })
+	if err != nil || len(ips) == 0 {
+		return
 	}
+	slices.Sort(ips)
+	w.update(func() {
+		if !slices.Equal(p.ips, ips) {
+			p.ips, p.moved = ips, time.Now()
+		}
+	})
 }

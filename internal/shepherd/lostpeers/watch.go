@@ -21,8 +21,10 @@ type Options struct {
 	Names   kube.Names
 	Ordinal int
 	Domain  string
-	Dial    silence.Dialer
-	Lookup  func(ctx context.Context, host string) ([]string, error)
+	// IPs are the addresses of the own pod.
+	IPs    []string
+	Dial   silence.Dialer
+	Lookup func(ctx context.Context, host string) ([]string, error)
 	// Shared is the directory of the server's hosts file.
 	Shared string
 	Log    *slog.Logger
@@ -55,11 +57,11 @@ func (w *Watch) host(ordinal int) string {
 	return w.options.Names.Pod(ordinal) + "." + w.options.Domain
 }
 
-// SetPeers takes the members of the cluster from an answer of the server. With a member that is no pod of the StatefulSet, no
-// majority can be counted.
-func (w *Watch) SetPeers(members []clusterapi.Peer) {
+// Observe takes the members of the cluster, and the failed messages to them, from an answer of the server. With a member that is no pod
+// of the StatefulSet, no majority can be counted.
+func (w *Watch) Observe(view clusterapi.Cluster) {
 	ordinals := map[int]bool{}
-	for _, member := range members {
+	for _, member := range view.Peers {
 		ordinals[w.options.Names.OrdinalAt(member.URI)] = true
 	}
 	delete(ordinals, w.options.Ordinal)
@@ -72,6 +74,12 @@ func (w *Watch) SetPeers(members []clusterapi.Peer) {
 	for ordinal := range ordinals {
 		if w.peers[ordinal] == nil {
 			w.peers[ordinal] = &peer{host: w.host(ordinal)}
+		}
+		w.peers[ordinal].failed = time.Time{}
+	}
+	for uri, failure := range view.MessageSendFailures {
+		if p := w.peers[w.options.Names.OrdinalAt(uri)]; p != nil {
+			p.failed = failure.LatestErrorTimestamp
 		}
 	}
 }

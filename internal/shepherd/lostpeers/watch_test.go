@@ -30,6 +30,8 @@ import (
 // faults are those of a simulated release. All fields have ordinals.
 type faults struct {
 	dead, noSidecar, earlierRelease, starved, sidecarPortBlocked, moved []int
+	// deaf receive nothing, and reach the others. DNS gives an earlier address of those in lateDNS.
+	deaf, lateDNS []int
 	// cut has the two ends of a link.
 	cut   []int
 	noDNS bool
@@ -60,6 +62,9 @@ func (r *release) lookup(_ context.Context, host string) ([]string, error) {
 	if _, err := fmt.Sscanf(host, "q-%d.h", &ordinal); err != nil || r.now().noDNS {
 		return nil, errors.New("no such host")
 	}
+	if slices.Contains(r.now().lateDNS, ordinal) {
+		return []string{fmt.Sprint("10.0.2.", ordinal)}, nil
+	}
 	return []string{r.now().ip(ordinal)}, nil
 }
 
@@ -67,7 +72,7 @@ func (f faults) drops(from, to int, ip, port string) bool {
 	dead := slices.Contains(f.dead, from) || slices.Contains(f.dead, to)
 	cut := slices.Contains(f.cut, from) && slices.Contains(f.cut, to)
 	blocked := port == sidecarPort && slices.Contains(f.sidecarPortBlocked, to)
-	return dead || cut || blocked || ip != f.ip(to)
+	return dead || cut || slices.Contains(f.deaf, to) || blocked || ip != f.ip(to)
 }
 
 func (r *release) dial(ctx context.Context, from int, address string) (net.Conn, error) {
@@ -131,6 +136,7 @@ func withRelease(t *testing.T, name string, pods int, scene func(*testing.T, *re
 				members = append(members, clusterapi.Peer{URI: "http://" + names[ordinal] + ":6335/"})
 				r.watches = append(r.watches, New(Options{
 					Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "h", Lookup: r.lookup, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+					IPs:  []string{faults{}.ip(ordinal)},
 					Dial: func(ctx context.Context, _, address string) (net.Conn, error) { return r.dial(ctx, ordinal, address) },
 				}))
 			}
@@ -138,7 +144,7 @@ func withRelease(t *testing.T, name string, pods int, scene func(*testing.T, *re
 			t.Cleanup(running.Wait)
 			for _, w := range r.watches {
 				require.NoError(t, hosts.Prepare(w.options.Shared, nil, names))
-				w.SetPeers(members)
+				w.Observe(clusterapi.Cluster{Peers: members})
 				running.Go(func() { w.Run(t.Context()) })
 			}
 			require.Empty(t, r.after(5100*time.Millisecond, faults{}))
@@ -190,4 +196,44 @@ func TestALostPeerReturns(t *testing.T) {
 		assert.NotEmpty(t, r.after(time.Minute, dead))
 		assert.NotEmpty(t, r.after(time.Second, faults{cut: []int{0, 2}}))
 	})
+}
+
+// failMessages lets the servers of some pods fail to send to pod 2.
+func (r *release) failMessages(from ...int) {
+	view := clusterapi.Cluster{MessageSendFailures: map[string]clusterapi.MessageSendFailure{"http://q-2.h:6335/": {LatestErrorTimestamp: time.Now()}}}
+	for ordinal := range r.watches {
+		view.Peers = append(view.Peers, clusterapi.Peer{URI: fmt.Sprintf("http://q-%d.h:6335/", ordinal)})
+	}
+	for _, ordinal := range from {
+		r.watches[ordinal].Observe(view)
+	}
+}
+
+func TestWhatAPodHearsOfItself(t *testing.T) {
+	t.Parallel()
+	last := []int{2}
+	for name, c := range map[string]struct {
+		faults
+		failing []int
+		want    Reception
+	}{
+		"it receives nothing":       {faults{deaf: last}, []int{0, 1}, Reception{Silent: true, Failing: true}},
+		"open connections work":     {faults{deaf: last}, nil, Reception{Silent: true}},
+		"one server's messages":     {faults{deaf: last}, []int{0}, Reception{Silent: true}},
+		"its server restarts":       {faults{}, []int{0, 1}, Reception{}},
+		"DNS gives its old address": {faults{lateDNS: last}, []int{0, 1}, Reception{}},
+		"one link":                  {faults{cut: []int{0, 2}}, []int{0, 1}, Reception{}},
+	} {
+		withRelease(t, name, 3, func(t *testing.T, r *release) {
+			r.after(time.Minute, c.faults)
+			r.failMessages(c.failing...)
+			r.after(time.Second, c.faults)
+			assert.Equal(t, c.want, r.watches[2].Reception())
+			for range 40 {
+				r.after(50*time.Millisecond, faults{})
+				assert.True(t, c.want.Silent || !r.watches[2].Reception().Silent, "not while DNS changes either")
+			}
+			assert.Zero(t, r.watches[2].Reception())
+		})
+	}
 }

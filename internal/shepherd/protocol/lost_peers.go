@@ -12,6 +12,10 @@ const OpinionPath = "/opinion/v1"
 type Opinion struct {
 	Of     string   `json:"of"`
 	Silent []string `json:"silent"`
+	// SilentAt has the addresses at which they are. DNS may still give that of an earlier pod.
+	SilentAt []string `json:"silentAt,omitempty"`
+	// Failing are those of them to which its server's messages fail too.
+	Failing []string `json:"failing,omitempty"`
 	// BootReported is true once the sidecar's claim has AnnotationUncleanStart for the present start, or needs none.
 	BootReported bool `json:"bootReported,omitempty"`
 }

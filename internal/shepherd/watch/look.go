@@ -118,7 +118,7 @@ func (w *watcher) lookAtSelf(ctx context.Context, before Self) (self Self, ready
 		return before.missed(err), false
 	}
 	w.fence.SetPeers(cluster.Peers)
-	w.lostPeers.SetPeers(cluster.Peers)
+	w.lostPeers.Observe(cluster)
 	w.lone.Observe(cluster)
 	w.metrics.observed.SetToCurrentTime()
 	self = Self{Peer: cluster.PeerID, Answers: true, Single: !cluster.Enabled, Peers: len(cluster.Peers)}

@@ -2,6 +2,8 @@ package watch
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -25,4 +27,17 @@ func (w *watcher) followNodeFailures(ctx context.Context) {
 			told = lost
 		}
 	})
+}
+
+func ownIPs() (ips []string, err error) {
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		return nil, fmt.Errorf("reading the addresses of the pod: %w", err)
+	}
+	for _, address := range addresses {
+		if network, is := address.(*net.IPNet); is {
+			ips = append(ips, network.IP.String())
+		}
+	}
+	return ips, nil
 }

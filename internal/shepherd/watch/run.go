@@ -151,16 +151,20 @@ func newWatcher(options Options) (*watcher, error) {
 	if w.ordinal < 0 {
 		return nil, fmt.Errorf("reading the ordinal of pod %s: the pod does not belong to StatefulSet %s", o.Pod, o.Names.StatefulSet)
 	}
+	ips, err := ownIPs()
+	if err != nil {
+		return nil, err
+	}
+	w.lostPeers = lostpeers.New(lostpeers.Options{
+		Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, IPs: ips, Dial: o.Dial, Lookup: net.DefaultResolver.LookupHost, Shared: o.Shared, Log: o.Log,
+	})
 	w.fence = fence.New(fence.Options{
 		After: o.FenceAfter, AloneFor: o.FenceAloneFor, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial,
-		Kubernetes: o.Kubernetes, Shared: o.Shared, Log: o.Log,
+		Kubernetes: o.Kubernetes, Reception: w.lostPeers.Reception, Shared: o.Shared, Log: o.Log,
 	})
 	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
 	server := func() lone.Server { return o.Client(o.Pod) }
 	w.lone = lone.New(lone.Options{Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Shared: o.Shared, Log: o.Log})
-	w.lostPeers = lostpeers.New(lostpeers.Options{
-		Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial, Lookup: net.DefaultResolver.LookupHost, Shared: o.Shared, Log: o.Log,
-	})
 	if o.Certificates.Chain != "" {
 		if _, err := o.Certificates.trusted(o.Shared); err != nil {
 			return nil, err
