@@ -181,6 +181,13 @@ func (c *Client) CreateShardKey(ctx context.Context, collection string, key json
 	return err
 }
 
+// CreatePartialShardKey creates a shard key whose only replica serves no reads.
+func (c *Client) CreatePartialShardKey(ctx context.Context, collection, key string) error {
+	act := fmt.Sprintf("creating shard key %s of collection %s", key, collection)
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "shards")+patiently, Object{"shard_key": key, "initial_state": "Partial"})
+	return err
+}
+
 // DeleteShardKey deletes a shard key with its points.
 func (c *Client) DeleteShardKey(ctx context.Context, collection string, key json.RawMessage) error {
 	act := fmt.Sprintf("deleting shard key %s of collection %s", key, collection)

@@ -41,6 +41,8 @@ var probes = []probe{
 	{"retrieving from a replica", (*scratch).tryRetrieve, by(features.Comparisons)},
 	{"counting a replica", (*scratch).tryCount, by(features.Backups, features.Restores)},
 	{"the layout of a shard's snapshot", (*scratch).tryStream, by(features.Backups)},
+	{"the refusal of a read with too few replicas", (*scratch).tryRefusal, by(features.LoneWrites)},
+	{"the file of a replica's clocks", (*scratch).tryClocks, by(features.PowerLoss)},
 	{"searching the audit log", (*scratch).tryAudit, by(features.Audit)},
 	{"partial snapshots and their manifests", (*scratch).tryPartialSnapshots, by(features.Standby)},
 	{"the update queue in the telemetry", (*scratch).tryQueue,
@@ -249,16 +251,24 @@ func (s *scratch) tryUpload(ctx context.Context) error {
 	if err := s.change(ctx); err != nil {
 		return err
 	}
-	// Without a good snapshot, a refusal says nothing about uploads.
-	if err := s.tryStream(ctx); err != nil {
-		return inconclusive{err}
-	}
-	snapshot, err := s.peer.StreamShard(ctx, s.source, 0)
+	snapshot, err := s.goodSnapshot(ctx)
 	if err != nil {
-		return inconclusive{err}
+		return err
 	}
 	defer func() { _ = snapshot.Close() }()
 	return s.restore(ctx, snapshot)
+}
+
+// goodSnapshot returns one of the source. A fault of it says nothing about what a probe does with it.
+func (s *scratch) goodSnapshot(ctx context.Context) (io.ReadCloser, error) {
+	if err := s.tryStream(ctx); err != nil {
+		return nil, inconclusive{err}
+	}
+	snapshot, err := s.peer.StreamShard(ctx, s.source, 0)
+	if err != nil {
+		return nil, inconclusive{err}
+	}
+	return snapshot, nil
 }
 
 // restore returns an error unless a snapshot gives the target the points of the source.

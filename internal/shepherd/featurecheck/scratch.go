@@ -33,8 +33,8 @@ type scratch struct {
 	peer      *clusterapi.Client
 	peers     int
 	clustered bool
-	// source has the points, and target receives snapshots of it.
-	source, target string
+	// source has the points, and target receives snapshots of it. keyed is a third one, which only tryRefusal creates.
+	source, target, keyed string
 	// points has the number in the payload and the vector of each point of the source.
 	points  map[uint64]int
 	changes int
@@ -71,7 +71,7 @@ func removeLeftovers(ctx context.Context, peer *clusterapi.Client) error {
 
 func newScratch(peer *clusterapi.Client) *scratch {
 	name := scratchName(time.Now())
-	return &scratch{peer: peer, source: name, target: name + "-target", points: map[uint64]int{}}
+	return &scratch{peer: peer, source: name, target: name + "-target", keyed: name + "-keyed", points: map[uint64]int{}}
 }
 
 // create uses only documented routes.
@@ -135,7 +135,7 @@ func (s *scratch) active(ctx context.Context) error {
 func (s *scratch) remove(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)
 	defer cancel()
-	return errors.Join(s.peer.DeleteCollection(ctx, s.source), s.peer.DeleteCollection(ctx, s.target))
+	return errors.Join(s.peer.DeleteCollection(ctx, s.source), s.peer.DeleteCollection(ctx, s.target), s.peer.DeleteCollection(ctx, s.keyed))
 }
 
 func (s *scratch) write(ctx context.Context, ids ...uint64) error {
