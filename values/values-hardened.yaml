@@ -1,5 +1,5 @@
 # Hardened production, for new installations: TLS, a proxy as the only way in, an internal load balancer, volume snapshots,
-# a shipped audit log, and a quick reaction to dead nodes. Use it on top of values-prod.yaml:
+# and a shipped audit log. Use it on top of values-prod.yaml:
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-hardened.yaml
 # values-recommended.yaml includes it. docs/configuration.md says which parts an existing release can adopt.
 # Requirements:
@@ -10,9 +10,6 @@ collection:
   writeConsistencyFactor: 2
   # An application that asks for fewer replicas inherits that write consistency factor.
   spareReplicas: true
-
-# A dead node costs seconds, however many collections are written to.
-nodeFailure: {enabled: true}
 
 # Clients find the CA in the ConfigMap q-qdrant-trust. Add the DNS name of the load balancer to tls.extraNames.
 tls: {mode: strict, issuer: shepherd}

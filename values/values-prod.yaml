@@ -22,6 +22,13 @@ resources:
 shepherd: {enabled: true}
 # Refuse to scale down when the remaining pods cannot hold the data.
 guard: {enabled: true}
+# A dead node costs seconds, however many collections are written to, and a pod that has lost its power is recovered.
+nodeFailure: {enabled: true}
+# A peer that falls further behind gets a snapshot of the consensus, which can block it for a minute while many replicas
+# recover. Those of 300 collections take about 5,000 entries, and the server keeps 128.
+config:
+  cluster:
+    consensus: {compact_wal_entries: 10000}
 
 collection:
   # Each shard is on all three peers, and a write needs two of them. writeConsistencyFactor stays unset, so that it falls

@@ -17,6 +17,7 @@ func TestWhatNodeFailureTurnsOn(t *testing.T) {
 	type outcome struct {
 		values          string
 		diverts, evicts bool
+		onlyWatches     bool
 		warning         string
 	}
 	each(t, map[string]outcome{
@@ -25,6 +26,7 @@ func TestWhatNodeFailureTurnsOn(t *testing.T) {
 		"a mesh":                   {values: "mesh: {provider: istio}", evicts: true, warning: "a lost peer in a mesh"},
 		"no fence":                 {values: "fence: {enabled: false}", evicts: true, warning: "a lost peer without the fence"},
 		"no admission policies":    {values: "guard: {enabled: false}", diverts: true, warning: "evicts no proxy"},
+		"a sandbox":                {values: "runtimeClassName: gvisor", onlyWatches: true, evicts: true, warning: "diverts no name in a sandbox"},
 		"two peers": {
 			values:  "{replicas: 2, autoscaling: {enabled: false}, collection: {replicationFactor: 2, writeConsistencyFactor: 1}}",
 			diverts: true, evicts: true, warning: "with fewer than three peers",
@@ -35,7 +37,7 @@ func TestWhatNodeFailureTurnsOn(t *testing.T) {
 		assert.Equal(t, c.diverts, mounted)
 		assert.Equal(t, c.diverts, strings.Contains(o.StartScript(t), "/etc/hosts"))
 		for _, container := range []string{"shepherd-start", "shepherd-watch"} {
-			assert.Equal(t, c.diverts, env(o.Sidecar(t, container), "SHEPHERD_NODE_FAILURE") != nil)
+			assert.Equal(t, c.diverts || c.onlyWatches, env(o.Sidecar(t, container), "SHEPHERD_NODE_FAILURE") != nil)
 		}
 
 		mayEvict := slices.ContainsFunc(o.Role(t, "q-shepherd").Rules, func(r rbacv1.PolicyRule) bool { return r.Resources[0] == "pods/eviction" })

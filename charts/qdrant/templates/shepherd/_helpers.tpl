@@ -131,7 +131,7 @@ StatefulSet is refused.
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
     - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
     - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
-    {{- if include "qdrant.divertsPeers" . }}
+    {{- if include "qdrant.watchesNodes" . }}
     - {name: SHEPHERD_NODE_FAILURE, value: "true"}
     {{- end }}
     - {name: SHEPHERD_SET_ASIDE_KEEP, value: {{ printf "%dh" (mul 24 (int .Values.recovery.setAsideDays)) | quote }}}
@@ -176,7 +176,7 @@ StatefulSet is refused.
     {{- /* The pod must have left the Services before its server runs again. */}}
     - {name: SHEPHERD_FENCE_ALONE_FOR, value: {{ mul (int .Values.probes.readiness.periodSeconds) (int .Values.probes.readiness.failureThreshold) | add 5 }}s}
     {{- end }}
-    {{- if include "qdrant.divertsPeers" . }}
+    {{- if include "qdrant.watchesNodes" . }}
     - {name: SHEPHERD_NODE_FAILURE, value: "true"}
     {{- end }}
     {{- if eq .Values.tls.mode "strict" }}

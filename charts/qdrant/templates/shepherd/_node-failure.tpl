@@ -3,11 +3,16 @@ What nodeFailure.enabled turns on.
 */}}
 
 {{/*
-Not empty if the sidecars divert the names of lost peers. Without the fence, the other side of a partition would go on serving
+Not empty if the sidecars look for lost peers and power losses. Without the fence, the other side of a partition would go on serving
 while the majority writes without it. No test shows how a mesh treats the address.
 */}}
-{{- define "qdrant.divertsPeers" -}}
+{{- define "qdrant.watchesNodes" -}}
 {{- if and .Values.nodeFailure.enabled (include "qdrant.fences" .) (not .Values.mesh.provider) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the server gets their hosts file. A sandbox such as gVisor or Kata may not mount one file of an emptyDir. */}}
+{{- define "qdrant.divertsPeers" -}}
+{{- if and (include "qdrant.watchesNodes" .) (not .Values.runtimeClassName) }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if tend evicts a proxy on a dead node. Only an admission policy can confine that right. */}}
@@ -50,6 +55,8 @@ nodeFailure.enabled does nothing without shepherd.
 {{ $idle }} without the fence (fence.enabled).
 {{- else if lt (include "qdrant.peers" . | int) 3 }}
 {{ $idle }} with fewer than three peers, because the others are no majority.
+{{- else if $v.runtimeClassName }}
+nodeFailure.enabled diverts no name in a sandbox (runtimeClassName), so the servers wait for their timeouts after a node has died.
 {{- end }}
 {{- if and $v.shepherd.enabled $v.proxy.enabled (not $v.guard.enabled) }}
 nodeFailure.enabled evicts no proxy on a dead node without the admission policies (guard.enabled).
