@@ -197,7 +197,7 @@ func TestRefusedConnectionsWithMediumOrdering(t *testing.T) {
 	s.silentAPI.Store(false)
 	assert.Contains(t, s.awaitEvent("PeerFenced"), "acknowledges writes to shard docs/0 alone")
 	lost := s.heal()
-	assert.NotEmpty(t, lost, "no fence is quick enough for a refused connection")
+	assert.NotEmpty(t, lost, "without the API server, the fence waits for half a second")
 	assert.True(t, s.copiedWholeShard(), "a replica that is ahead is overwritten")
 	until := s.requireRecorded(lost).Until.Format(time.RFC3339)
 	fence := s.a.claim().Isolation

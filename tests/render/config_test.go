@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/gen/schema"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
@@ -30,6 +31,10 @@ type setting struct {
 var settings = []setting{
 	{"log_level", `logging: {level: "INFO,storage=DEBUG"}`, "INFO,storage=DEBUG"},
 	{"logger.format", `logging: {format: text}`, "text"},
+	{"logger.on_disk.enabled", withShepherd, true},
+	{"logger.on_disk.log_file", withShepherd, "/qdrant/init/" + lone.LogFile},
+	{"logger.on_disk.log_level", withShepherd, "WARN"},
+	{"logger.on_disk.buffer_size_bytes", withShepherd, number("0")},
 	{"telemetry_disabled", `telemetry: {enabled: true}`, false},
 	{"service.host", `service: {ipFamilyPolicy: PreferDualStack}`, "::"},
 	{"service.http_port", ``, number("6333")},

@@ -207,13 +207,16 @@ end_old_diversions() {
   [ "${EPOCHREALTIME/[.,]/}" -lt "$deadline" ] || cat /qdrant/shepherd/hosts.clean 1<> /etc/hosts || true
 }
 {{- end }}
+# The sidecar writes a line into this pipe after a fence, because the server may be acknowledging writes alone.
+wake=/qdrant/init/wake
+[ -p "$wake" ] || mkfifo "$wake" || true
 enforce() {
   until fenced || has_active_dummy; do
     kill -0 "$server" || return 0
     {{- if include "qdrant.divertsPeers" .root }}
     end_old_diversions
     {{- end }}
-    sleep 0.5
+    if [ -p "$wake" ]; then read -r -t 0.5 _ <>"$wake" || true; else sleep 0.5; fi
   done
   kill -0 "$server" || return 0
   # The fence may be over before a large process has ended.

@@ -29,6 +29,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.ServerVersion, "server-version", "", "version of the server; beside a newer one, a replica that it cannot load is kept")
 	f.StringVar(&o.config.Storage, "storage", "/qdrant/storage", "directory of the data volume")
 	f.StringVar(&o.config.Shared, "shared", "/qdrant/shepherd", "directory shared with start and the server")
+	f.StringVar(&o.config.ServerFiles, "server-files", "/qdrant/init", "with --fence-after: directory with the server's log of warnings, and the pipe of its start script")
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
 	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+wal.Port+"; it needs an API key")

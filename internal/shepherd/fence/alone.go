@@ -1,34 +1,68 @@
 package fence
 
 import (
+	"cmp"
 	"context"
+	"net"
 	"slices"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
 )
 
 // This file has what package lone needs of the fence.
 
-// inquiredFor outlasts the time between two calls of Examine.
-const inquiredFor = 5 * time.Second
+const (
+	// inquiredFor outlasts the time between two calls of Examine.
+	inquiredFor = 5 * time.Second
+	// refusalTime is far more than a pod needs to refuse a connection.
+	refusalTime = 50 * time.Millisecond
+	restPort    = "6333"
+)
 
-// Examine reports after exactly so long whether some peers are all Gone. It asks the API server meanwhile, and does not wait for
-// that. Exempt is as in a Case.
-func (f *Fence) Examine(ctx context.Context, ordinals []int, within time.Duration) (allGone, exempt bool) {
-	f.inquire(ordinals)
-	_ = wait.Sleep(ctx, within)
-
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	now := time.Now()
-	mayRun := slices.ContainsFunc(ordinals, func(ordinal int) bool { return f.evidence[ordinal].standing(now) != Gone })
-	return !mayRun, f.evidence[f.options.Ordinal].exempt(now)
+// Findings are about some peers.
+type Findings struct {
+	// Answered is true if the API server has just spoken of all of them, and of the own pod.
+	Answered bool
+	AllGone  bool
+	// AllDown is true if each that is not gone has a sidecar and no server, as before Kubernetes shows a crash.
+	AllDown bool
+	// Exempt is as in a Case.
+	Exempt bool
 }
 
-// inquire has the evidence on some pods read, and that on the own one.
-func (f *Fence) inquire(ordinals []int) {
+// Examine returns what is known of some peers now. It asks the API server for the next call.
+func (f *Fence) Examine(ctx context.Context, ordinals []int) Findings {
+	f.Inquire(ordinals)
+	f.mu.Lock()
+	now := time.Now()
+	old := func(ordinal int) bool { return now.Sub(f.evidence[ordinal].at) > 2*round }
+	found := Findings{Answered: !old(f.options.Ordinal) && !slices.ContainsFunc(ordinals, old), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
+	var ips []string
+	for _, ordinal := range ordinals {
+		if f.evidence[ordinal].standing(now) != Gone {
+			ips = append(ips, cmp.Or(f.evidence[ordinal].ip, f.ips[ordinal]))
+		}
+	}
+	f.mu.Unlock()
+	found.AllGone = len(ips) == 0
+	found.AllDown = !slices.ContainsFunc(ips, func(ip string) bool { return !f.isDown(ctx, ip) })
+	return found
+}
+
+// isDown reports whether a pod accepts connections for its sidecar, and refuses those for the server's clients.
+func (f *Fence) isDown(ctx context.Context, ip string) bool {
+	ctx, cancel := context.WithTimeout(ctx, refusalTime)
+	defer cancel()
+	outcome := func(port string) silence.Outcome {
+		return silence.Probe(ctx, f.options.Dial, []string{net.JoinHostPort(ip, port)})
+	}
+	return ip != "" && outcome(restPort) == silence.Refused && outcome(ports[0]) == silence.Accepted
+}
+
+// Inquire has the evidence on some pods read for a while, and that on the own one.
+func (f *Fence) Inquire(ordinals []int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.inquired) == 0 {

@@ -60,24 +60,29 @@ func TestARestartedSidecarKeepsTheFenceForItsTime(t *testing.T) {
 	})
 }
 
+// examine asks twice, so that the API server has had time to answer.
+func (r *release) examine(ordinals ...int) Findings {
+	r.fences[0].Examine(context.Background(), ordinals)
+	<-time.After(round / 4)
+	return r.fences[0].Examine(context.Background(), ordinals)
+}
+
 func TestExamine(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		faults
-		allGone bool
+		want Findings
 	}{
-		"a healthy cluster":               {},
-		"both peers are silent":           {faults: faults{sides: [3]int{1, 0, 0}}},
-		"no API server":                   {faults: faults{sides: [3]int{1, 0, 0}, noAPI: true}},
-		"the sidecars outlive the others": {faults: faults{pod: kube.Pod{Crashing: true}}, allGone: true},
+		"a healthy cluster":               {want: Findings{Answered: true}},
+		"both peers are silent":           {faults{sides: [3]int{1, 0, 0}}, Findings{Answered: true}},
+		"no API server":                   {faults{sides: [3]int{1, 0, 0}, noAPI: true}, Findings{}},
+		"the servers have just crashed":   {faults{noServers: true}, Findings{Answered: true, AllDown: true}},
+		"the sidecars outlive the others": {faults{pod: kube.Pod{Crashing: true}}, Findings{Answered: true, AllGone: true, AllDown: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRelease(t, func(r *release) {
 				r.after(0, c.faults)
-				began := time.Now()
-				allGone, _ := r.fences[0].Examine(context.Background(), []int{1, 2}, round/4)
-				assert.Equal(t, c.allGone, allGone)
-				assert.Equal(t, round/4, time.Since(began))
+				assert.Equal(t, c.want, r.examine(1, 2))
 			})
 		})
 	}
@@ -86,14 +91,10 @@ func TestExamine(t *testing.T) {
 func TestAServerThatLoadsAfterAFenceIsGone(t *testing.T) {
 	t.Parallel()
 	withRelease(t, func(r *release) {
-		isGone := func() bool {
-			gone, _ := r.fences[0].Examine(context.Background(), []int{1}, round)
-			return gone
-		}
 		r.fences[1].FenceAlone("a lone write")
 		assert.Empty(t, r.after(10*time.Minute, faults{slowLoads: true}))
-		assert.True(t, isGone())
+		assert.True(t, r.examine(1).AllGone)
 		r.after(10*round, faults{})
-		assert.False(t, isGone())
+		assert.False(t, r.examine(1).AllGone)
 	})
 }

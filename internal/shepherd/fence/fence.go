@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -24,6 +25,9 @@ import (
 // File is in the shared directory while the server is fenced. Process 1 of the server kills it then, and starts it again
 // when the file is gone. A sidecar that restarts continues with its content.
 const File = "fenced"
+
+// WakeFile is a pipe among the files of the server. A line in it makes process 1 look for File at once.
+const WakeFile = "wake"
 
 const (
 	// round is the interval and the timeout of the probes.
@@ -49,9 +53,9 @@ type Options struct {
 	Kubernetes Kubernetes
 	// Reception returns what the other sidecars say of the pod.
 	Reception func() lostpeers.Reception
-	// Shared is the directory of File.
-	Shared string
-	Log    *slog.Logger
+	// Shared is the directory of File, and ServerFiles that of WakeFile.
+	Shared, ServerFiles string
+	Log                 *slog.Logger
 }
 
 // Fence probes the pods of the peers, and fences its own server.
@@ -212,6 +216,11 @@ func (f *Fence) begin(why string, now time.Time) {
 	// On a full disk the file may be empty, and still fences the server.
 	if err := os.WriteFile(f.path(), text, 0o644); err != nil {
 		f.options.Log.Error("fencing the server: "+err.Error(), "error", err.Error())
+	}
+	// Without a reader, process 1 finds the file within half a second.
+	if pipe, err := os.OpenFile(filepath.Join(f.options.ServerFiles, WakeFile), os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
+		_, _ = pipe.WriteString("\n")
+		_ = pipe.Close()
 	}
 	f.options.Log.Warn("fencing the server: "+why, "reason", f.state.Reason())
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,8 +56,8 @@ func TestDecide(t *testing.T) {
 // faults are those of a simulated release of three pods.
 type faults struct {
 	// sides has the side of a cut that each pod is on.
-	sides                             [3]int
-	noDNS, noAPI, noSidecars, starved bool
+	sides                                        [3]int
+	noDNS, noAPI, noSidecars, noServers, starved bool
 	// slowLoads keeps the servers from answering after a fence.
 	slowLoads  bool
 	receptions [3]lostpeers.Reception
@@ -114,6 +115,8 @@ func (r *release) dialer(from int) Dialer {
 		_, byIP := fmt.Sscanf(address, "q-%d.headless:%d", &to, &port)
 		_, _ = fmt.Sscanf(address, "127.0.0.%d:%d", &to, &port)
 		switch f := r.now(); {
+		case f.noServers && port != 6338:
+			return nil, syscall.ECONNREFUSED
 		case f.starved:
 			<-time.After(3 * round)
 		case f.sides[from] != f.sides[to], f.noDNS && byIP == nil, f.noSidecars && port == 6338:

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 )
 
 // refusal is a shard for which the server has given up all Active replicas but one.
@@ -26,12 +28,12 @@ func (w *Watch) check(ctx context.Context, collection string) {
 	if !known {
 		return
 	}
-	allGone, exempt := w.options.Fence.Examine(ctx, ordinals, askEvery)
+	found := w.awaitSecondLook(ctx, ordinals)
 	second, refused := w.ask(ctx, collection)
 	if !refused || second.shard != first.shard {
 		return
 	}
-	switch decide(w.standingWith(allGone, exempt)) {
+	switch decide(w.standingWith(found.AllGone, found.Exempt)) {
 	case letRun:
 	case recordOnly:
 		w.recordAll()
@@ -40,6 +42,28 @@ func (w *Watch) check(ctx context.Context, collection string) {
 			"without the consensus", collection, first.shard))
 		w.recordAll()
 	}
+}
+
+// awaitSecondLook returns what is known of some peers when a refusal may be confirmed.
+func (w *Watch) awaitSecondLook(ctx context.Context, ordinals []int) fence.Findings {
+	began := time.Now()
+	for {
+		found := w.options.Fence.Examine(ctx, ordinals)
+		waited := time.Since(began)
+		if waited >= patience(found, false) || waited >= patience(found, true) && w.isWithoutConsensus(ctx) {
+			return found
+		}
+		if wait.Sleep(ctx, min(time.Millisecond+waited/2, patience(found, false)-waited)) != nil {
+			return found
+		}
+	}
+}
+
+func (w *Watch) isWithoutConsensus(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, askEvery)
+	defer cancel()
+	view, err := w.options.Server().Cluster(ctx)
+	return err == nil && withoutConsensus(view)
 }
 
 // standingWith also remembers that the server has survived its peers.

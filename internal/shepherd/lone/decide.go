@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 )
 
 // leastActive is the number of Active replicas from which a refusal means that the server has given up two. With fewer, the
@@ -54,6 +55,38 @@ func decide(s standing) action {
 	default:
 		return fenceAndRecord
 	}
+}
+
+// crashShowsIn is how long a kubelet may take to report that a container has ended.
+const crashShowsIn = 3 * time.Second
+
+// patience returns the time between a refusal and the second look.
+func patience(found fence.Findings, withoutConsensus bool) time.Duration {
+	switch {
+	case found.AllGone:
+		return askEvery
+	case found.AllDown: // it may be the last survivor
+		return crashShowsIn
+	case found.Answered && withoutConsensus: // no report is on its way
+		return 0
+	default:
+		return askEvery
+	}
+}
+
+// withoutConsensus reports whether the reports of a server cannot pass. The failures of a follower's messages to another one
+// say nothing, because only an election renews them.
+func withoutConsensus(view clusterapi.Cluster) bool {
+	failing := 0
+	for _, peer := range view.Peers {
+		if _, fails := view.MessageSendFailures[peer.URI]; fails {
+			failing++
+			if peer.ID == view.Raft.Leader {
+				return true
+			}
+		}
+	}
+	return view.Raft.Leader == 0 || view.Raft.Leader == view.PeerID && 2*failing >= len(view.Peers)
 }
 
 // troubled reports whether a server may be cut off. An entry of its failures can outlast the peer, so only a change counts; the

@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
 
 const (
-	// askEvery is the time between two rounds of reads, and between the two refusals that a fence needs.
+	// askEvery is the time between two rounds of reads, and at most between the two refusals that a fence needs.
 	askEvery = 500 * time.Millisecond
 	// tick is the time between two rounds from a fence until the server has ended.
 	tick = 100 * time.Millisecond
@@ -31,8 +32,10 @@ const (
 	listEvery = 5 * time.Second
 	// mostCollections bounds a round until a refusal or a fence: the trouble can be a dead node, and last for hours.
 	mostCollections = 16
-	// mostChecks bounds the connections, and so the memory. It is more than the rounds of mostCollections can keep hanging.
-	mostChecks = 128
+	// mostChecks bounds the connections, and so the memory. It is more than the rounds and the log can keep hanging.
+	mostChecks = 192
+	// mostPeersAhead bounds the cluster in which the API server is asked about all pods before a refusal.
+	mostPeersAhead = 5
 )
 
 // Server is the sidecar's own; *clusterapi.Client implements it.
@@ -48,7 +51,8 @@ type Server interface {
 type Fence interface {
 	Fenced() (fenced bool, why string)
 	FenceAlone(why string)
-	Examine(ctx context.Context, ordinals []int, within time.Duration) (allGone, exempt bool)
+	Inquire(ordinals []int)
+	Examine(ctx context.Context, ordinals []int) fence.Findings
 }
 
 // Options configure a Watch.
@@ -59,7 +63,9 @@ type Options struct {
 	Record *Record
 	// Shared is a directory that outlives a restart of the sidecar.
 	Shared string
-	Log    *slog.Logger
+	// ServerLog is the path of the LogFile.
+	ServerLog string
+	Log       *slog.Logger
 }
 
 // Watch asks the server whether it acknowledges writes alone, while there is a sign of trouble.
@@ -114,10 +120,28 @@ func (w *Watch) Observe(view clusterapi.Cluster) {
 		w.led = now
 	}
 	w.view, w.viewed, w.ended = view, now, time.Time{}
+	if len(view.Peers) >= leastActive && withoutConsensus(view) {
+		w.inquireAhead()
+	}
+}
+
+// inquireAhead has the answer of the API server ready for a refusal.
+func (w *Watch) inquireAhead() {
+	if len(w.view.Peers) > mostPeersAhead {
+		return
+	}
+	var ordinals []int
+	for _, peer := range w.view.Peers {
+		if ordinal := w.options.Names.OrdinalAt(peer.URI); ordinal >= 0 {
+			ordinals = append(ordinals, ordinal)
+		}
+	}
+	w.options.Fence.Inquire(ordinals)
 }
 
 // Run asks until the context ends.
 func (w *Watch) Run(ctx context.Context) {
+	w.requests.Go(func() { w.followLog(ctx) })
 	rounds.Repeat(ctx, tick, nil, w.step)
 	w.requests.Wait()
 }

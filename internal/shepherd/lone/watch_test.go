@@ -4,9 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -17,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
@@ -30,7 +35,7 @@ type situation struct {
 	// factor and collections are 2 and 1 by default.
 	factor, collections int
 	// isolated is the other fence.
-	isolated, exempt, mainLoopBlocked, othersGone bool
+	isolated, exempt, mainLoopBlocked, othersGone, othersDown, noAPI bool
 }
 
 // pod is the server and the fence.
@@ -126,9 +131,19 @@ func (p *pod) FenceAlone(string) {
 	}
 }
 
-func (p *pod) Examine(_ context.Context, _ []int, within time.Duration) (allGone, exempt bool) {
-	<-time.After(within)
-	return p.now().othersGone, p.now().exempt
+func (p *pod) Inquire([]int) {}
+
+func (p *pod) Examine(context.Context, []int) fence.Findings {
+	now := p.now()
+	return fence.Findings{Answered: !now.noAPI, AllGone: now.othersGone, AllDown: now.othersGone || now.othersDown, Exempt: now.exempt}
+}
+
+// logFailure appends what the server logs.
+func (p *pod) logFailure(t *testing.T, lines int) {
+	file, err := os.OpenFile(p.watch.options.ServerLog, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	require.NoError(t, err)
+	_, err = file.WriteString(strings.Repeat("WARN Failed to update shard c0:4 on peer 2, error: Timeout\n", lines))
+	require.NoError(t, errors.Join(err, file.Close()))
 }
 
 // startSidecar returns the function that ends it.
@@ -136,7 +151,7 @@ func (p *pod) startSidecar(t *testing.T, shared string) (end func()) {
 	log := slog.New(slog.DiscardHandler)
 	p.watch = New(Options{
 		Names: kube.Names{StatefulSet: "q"}, Server: func() Server { return p }, Fence: p,
-		Record: OpenRecord(t.TempDir(), nil, 0, log), Shared: shared, Log: log,
+		Record: OpenRecord(t.TempDir(), nil, 0, log), Shared: shared, ServerLog: filepath.Join(shared, LogFile), Log: log,
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -221,17 +236,75 @@ func TestWhatIsFenced(t *testing.T) {
 		withPod(t, name, func(t *testing.T, p *pod) {
 			began := time.Now()
 			p.spend(2*time.Second, s)
-			assert.WithinRange(t, p.fencedAt, began.Add(askEvery), time.Now())
+			assert.WithinRange(t, p.fencedAt, began, time.Now())
 		})
 	}
 	withPod(t, "not a report on its way", func(t *testing.T, p *pod) {
 		p.spend(5*time.Second, cutOff)
-		p.spend(askEvery, alone)
+		p.spend(askEvery, situation{refuses: true})
 		p.spend(time.Minute, situation{dead: 3})
 		assert.Zero(t, p.fencedAt)
 		p.spend(time.Minute, situation{isolated: true})
 		assert.Empty(t, p.record(), "a later fence has nothing to do with it")
 	})
+}
+
+func TestHowSoonALoggedFailureFences(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		situation
+		after time.Duration
+	}{
+		"without a consensus":          {alone, 0},
+		"while a report can pass":      {situation{refuses: true}, askEvery},
+		"without the API server":       {situation{leaderless: true, refuses: true, noAPI: true}, askEvery},
+		"beside servers that are down": {situation{leaderless: true, refuses: true, othersDown: true}, crashShowsIn},
+	} {
+		withPod(t, name, func(t *testing.T, p *pod) {
+			p.spend(0, c.situation)
+			began := time.Now().Add(c.after)
+			p.logFailure(t, 1)
+			p.spend(5*time.Second, c.situation)
+			assert.WithinRange(t, p.fencedAt, began, began.Add(calmLogEvery))
+		})
+	}
+}
+
+func TestAFloodOfFailures(t *testing.T) {
+	t.Parallel()
+	withPod(t, "fills no disk, and causes few reads", func(t *testing.T, p *pod) {
+		for range 1000 {
+			p.logFailure(t, 100)
+			p.spend(10*time.Millisecond, situation{})
+			info, err := os.Stat(p.watch.options.ServerLog)
+			require.NoError(t, err)
+			require.Less(t, info.Size(), int64(2*mostLogBytes))
+		}
+		assert.InDelta(t, 10*(loggedReads+2), p.reads["c0"], 2*mostCollections+2)
+	})
+}
+
+func TestWhoseReportsCannotPass(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		leader  clusterapi.PeerID
+		failing []int
+		want    bool
+	}{
+		"a healthy follower":            {leader: 2},
+		"no leader":                     {want: true},
+		"its leader does not answer":    {leader: 2, failing: []int{1}, want: true},
+		"another follower once did not": {leader: 2, failing: []int{2}},
+		"a leader without one peer":     {leader: 1, failing: []int{2}},
+		"a leader without a majority":   {leader: 1, failing: []int{1, 2}, want: true},
+	} {
+		view := (&pod{}).view()
+		view.Raft.Leader, view.MessageSendFailures = c.leader, map[string]clusterapi.MessageSendFailure{}
+		for _, ordinal := range c.failing {
+			view.MessageSendFailures[view.Peers[ordinal].URI] = clusterapi.MessageSendFailure{Count: 1}
+		}
+		assert.Equal(t, c.want, withoutConsensus(view), name)
+	}
 }
 
 func requireOneSpan(t *testing.T, p *pod, from, until time.Time) protocol.Span {
@@ -305,7 +378,7 @@ func TestWhatIsRecorded(t *testing.T) {
 	withPod(t, "one refusal, after which the own replica is Dead", func(t *testing.T, p *pod) {
 		began := time.Now()
 		p.spend(5*time.Second, cutOff)
-		p.spend(askEvery, alone)
+		p.spend(askEvery, situation{refuses: true})
 		p.spend(time.Second, situation{dead: 1})
 		assert.Zero(t, p.fencedAt)
 		requireOneSpan(t, p, began, time.Now())

@@ -54,6 +54,8 @@ type Options struct {
 	TransferLeadership func(ctx context.Context, leader, successor clusterapi.PeerID) error
 	// Shared is the directory that start, the server and watch share.
 	Shared string
+	// ServerFiles is the directory into which the server and its start script write.
+	ServerFiles string
 	// Storage is the directory of the data volume, on which stops are recorded.
 	Storage string
 	// Space returns how many bytes are free on a volume, and how many it has. nil means start.Space.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -160,11 +161,13 @@ func newWatcher(options Options) (*watcher, error) {
 	})
 	w.fence = fence.New(fence.Options{
 		After: o.FenceAfter, AloneFor: o.FenceAloneFor, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial,
-		Kubernetes: o.Kubernetes, Reception: w.lostPeers.Reception, Shared: o.Shared, Log: o.Log,
+		Kubernetes: o.Kubernetes, Reception: w.lostPeers.Reception, Shared: o.Shared, ServerFiles: o.ServerFiles, Log: o.Log,
 	})
 	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
 	server := func() lone.Server { return o.Client(o.Pod) }
-	w.lone = lone.New(lone.Options{Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Shared: o.Shared, Log: o.Log})
+	w.lone = lone.New(lone.Options{
+		Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Shared: o.Shared, ServerLog: filepath.Join(o.ServerFiles, lone.LogFile), Log: o.Log,
+	})
 	if o.Certificates.Chain != "" {
 		if _, err := o.Certificates.trusted(o.Shared); err != nil {
 			return nil, err

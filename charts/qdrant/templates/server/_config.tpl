@@ -205,6 +205,14 @@ SIGINT, such a connection would delay each stop by 30 seconds.
 {{- if include "qdrant.tokens" . | fromJson -}}
 {{- $rows = append $rows (list "service.jwt_rbac" true) -}}
 {{- end -}}
+{{- /* The sidecar looks for lone writes as soon as this file has a failed write, and keeps it small. */ -}}
+{{- if and (include "qdrant.fences" .) (not ($v.config.logger).on_disk) -}}
+{{- $rows = concat $rows (list
+  (list "logger.on_disk.enabled" true)
+  (list "logger.on_disk.log_file" "/qdrant/init/warnings.log")
+  (list "logger.on_disk.log_level" "WARN")
+  (list "logger.on_disk.buffer_size_bytes" 0)) -}}
+{{- end -}}
 {{- if $v.audit.enabled -}}
 {{- $rows = concat $rows (list
   (list "audit.enabled" true)

@@ -173,6 +173,7 @@ StatefulSet is refused.
     {{- end }}
     {{- if include "qdrant.fences" . }}
     - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
+    - {name: SHEPHERD_SERVER_FILES, value: /qdrant/init}
     {{- /* The pod must have left the Services before its server runs again. */}}
     - {name: SHEPHERD_FENCE_ALONE_FOR, value: {{ mul (int .Values.probes.readiness.periodSeconds) (int .Values.probes.readiness.failureThreshold) | add 5 }}s}
     {{- end }}
@@ -207,6 +208,9 @@ StatefulSet is refused.
   volumeMounts:
     # The sidecar counts stops here, next to the init container's count of starts.
     - {name: qdrant-storage, mountPath: /qdrant/storage}
+    {{- if include "qdrant.fences" . }}
+    - {name: qdrant-init, mountPath: /qdrant/init}
+    {{- end }}
     {{- if .Values.persistence.audit.enabled }}
     - {name: qdrant-audit, mountPath: /qdrant/audit, readOnly: true}
     {{- end }}
