@@ -260,7 +260,7 @@ test-short: $(gotestsum) ## Run the tests of both `make test` and `make test-res
 # The tests on real servers that every change must pass, as PACKAGE:TEST.
 ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
   ./tests/backup:TestARefusedWriteIsNotReplayed \
-  ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
+  ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC ./tests/faults:TestEachReaction \
   ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
   ./tests/internal/ledger:TestSingleDroppedWritesAreNamed \
   ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \

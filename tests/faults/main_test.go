@@ -5,7 +5,6 @@ package faults
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,7 +20,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
-	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 )
 
@@ -41,9 +39,7 @@ func TestMain(m *testing.M) {
 	if api := os.Getenv(apiVariable); api != "" {
 		os.Exit(beShepherd(api))
 	}
-	flag.Parse()
-	wanted := !testing.Short() && os.Getenv("QDRANT_BIN") != ""
-	if !wanted || os.Getenv(insideVariable) != "" {
+	if os.Getenv("QDRANT_BIN") == "" || os.Getenv(insideVariable) != "" {
 		os.Exit(m.Run())
 	}
 	noNamespaces = tryNamespaces()
@@ -90,7 +86,6 @@ func tryNamespaces() error {
 
 func requireNamespaces(t testing.TB) {
 	t.Helper()
-	slowtest.Skip(t)
 	servertest.RequireBinary(t)
 	if noNamespaces != nil {
 		t.Skipf("SKIP: this needs network namespaces; install util-linux, iproute2 and nftables, and allow user namespaces or run as root: %v", noNamespaces)

@@ -26,6 +26,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 )
@@ -58,6 +59,8 @@ type setup struct {
 	plain bool
 	// withoutTend leaves its start to the test.
 	withoutTend bool
+	// essential runs with -short too.
+	essential bool
 }
 
 type release struct {
@@ -76,6 +79,9 @@ type release struct {
 
 func startRelease(t testing.TB, s setup) *release {
 	t.Helper()
+	if !s.essential {
+		slowtest.Skip(t)
+	}
 	requireNamespaces(t)
 	r := &release{setup: s, t: t, network: newNetwork(t), certificates: t.TempDir()}
 	profiles := chart.DefaultInstallation()
