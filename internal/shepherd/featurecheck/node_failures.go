@@ -11,6 +11,7 @@ import (
 	"path"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
 
 // tryRefusal reads from a shard that has too few Active replicas. Asking for more than a shard has would not do, because the
@@ -51,15 +52,15 @@ func (s *scratch) tryClocks(ctx context.Context) error {
 	for entries := tar.NewReader(snapshot); ; {
 		header, err := entries.Next()
 		if errors.Is(err, io.EOF) {
-			return errors.New("a replica that was written to has no clocks in " + clusterapi.ClocksFile)
+			return errors.New("a replica that was written to has no clocks in " + start.ClocksFile)
 		}
 		if err != nil {
 			return err
 		}
-		if path.Base(header.Name) != clusterapi.ClocksFile {
+		if path.Base(header.Name) != start.ClocksFile {
 			continue
 		}
-		if text, err := io.ReadAll(entries); err != nil || clusterapi.HasClocks(text) {
+		if text, err := io.ReadAll(entries); err != nil || start.HasClocks(text) {
 			return err
 		}
 	}

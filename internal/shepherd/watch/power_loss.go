@@ -116,6 +116,6 @@ func readUncleanStarts(storage string) (starts uncleanStarts) {
 
 // hasClocks reads the file that the server writes at each flush after a write (lib/shard/src/files/mod.rs).
 func hasClocks(storage fs.FS, name plan.ShardName) bool {
-	text, err := fs.ReadFile(storage, path.Join("collections", name.Collection, fmt.Sprint(name.Shard), clusterapi.ClocksFile))
-	return err == nil && clusterapi.HasClocks(text)
+	text, err := fs.ReadFile(storage, path.Join("collections", name.Collection, fmt.Sprint(name.Shard), start.ClocksFile))
+	return err == nil && start.HasClocks(text)
 }
