@@ -33,6 +33,15 @@ shepherd: {enabled: true}
 # Refuse to scale down when the remaining pods cannot hold the data.
 guard: {enabled: true}
 
+# A dead node costs seconds, however many collections are written to, and a pod that has lost its power is recovered.
+nodeFailure: {enabled: true}
+
+# A peer that falls further behind gets a snapshot of the consensus, which can block it for a minute while many replicas
+# recover. Those of 300 collections take about 5,000 entries, and the server keeps 128.
+config:
+  cluster:
+    consensus: {compact_wal_entries: 10000}
+
 collection:
   # Each of three peers has every shard, and asks no other peer.
   replicationFactor: 3
@@ -137,9 +146,6 @@ metrics:
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
   dashboard: {enabled: true}
-
-# A dead node costs seconds, however many collections are written to.
-nodeFailure: {enabled: true}
 
 # Clients find the CA in the ConfigMap q-qdrant-trust. Add the DNS name of the load balancer to tls.extraNames.
 tls: {mode: strict, issuer: shepherd}

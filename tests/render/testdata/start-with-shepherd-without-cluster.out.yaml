@@ -382,10 +382,13 @@ data:
       { read -r from why < /qdrant/shepherd/stop; } 2>/dev/null || true
       [ "$stopping" = yes ] && { [[ $why != draining && $why != kubernetes ]] || [ "$EPOCHSECONDS" -ge "$from" ]; }
     }
+    # The sidecar writes a line into this pipe after a fence, because the server may be acknowledging writes alone.
+    wake=/qdrant/init/wake
+    [ -p "$wake" ] || mkfifo "$wake" || true
     enforce() {
       until fenced || has_active_dummy; do
         kill -0 "$server" || return 0
-        sleep 0.5
+        if [ -p "$wake" ]; then read -r -t 0.5 _ <>"$wake" || true; else sleep 0.5; fi
       done
       kill -0 "$server" || return 0
       # The fence may be over before a large process has ended.

@@ -24,6 +24,7 @@ data:
     cluster:
       consensus:
         bootstrap_timeout_sec: 15
+        compact_wal_entries: 10000
         message_timeout_ticks: 20
         tick_period_ms: 50
       enabled: true
@@ -33,6 +34,11 @@ data:
     log_level: INFO
     logger:
       format: json
+      on_disk:
+        buffer_size_bytes: 0
+        enabled: true
+        log_file: /qdrant/init/warnings.log
+        log_level: WARN
     service:
       enable_cors: false
       enable_static_content: true
@@ -168,6 +174,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 20
       serviceAccountName: "q-shepherd"
       terminationGracePeriodSeconds: 30
       containers:
@@ -3382,7 +3393,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 13574c80e030ce58eefb436cc9de45a0c63080446548dd3b4406e14831cfac29
+        checksum/config: c7c3988e4e10567dbaf80a923bfa891fa7ce41854bc2fd6f60b1cdead8984a2b
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3436,6 +3447,7 @@ spec:
             - {name: SHEPHERD_LOG_LEVEL, value: "info"}
             - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
+            - {name: SHEPHERD_NODE_FAILURE, value: "true"}
             - {name: SHEPHERD_SET_ASIDE_KEEP, value: "168h"}
           resources:
             limits:
@@ -3486,7 +3498,9 @@ spec:
             - {name: SHEPHERD_AUDIT_DIRECTORY, value: /qdrant/storage/audit}
             - {name: SHEPHERD_AUDIT_SHIP, value: "false"}
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
+            - {name: SHEPHERD_SERVER_FILES, value: /qdrant/init}
             - {name: SHEPHERD_FENCE_ALONE_FOR, value: 19s}
+            - {name: SHEPHERD_NODE_FAILURE, value: "true"}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
             - {name: shepherd, containerPort: 6338, protocol: TCP}
@@ -3514,6 +3528,7 @@ spec:
           volumeMounts:
             # The sidecar counts stops here, next to the init container's count of starts.
             - {name: qdrant-storage, mountPath: /qdrant/storage}
+            - {name: qdrant-init, mountPath: /qdrant/init}
             - {name: shepherd, mountPath: /qdrant/shepherd}
             - {name: shepherd-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
             - {name: shepherd-keys, mountPath: /qdrant/keys, readOnly: true}
@@ -3608,6 +3623,8 @@ spec:
             - {name: qdrant-config, mountPath: /qdrant/config/start.sh, subPath: start-with-shepherd.sh, readOnly: true}
             - {name: qdrant-init, mountPath: /qdrant/init}
             - {name: shepherd, mountPath: /qdrant/shepherd, readOnly: true}
+            # The init container writes this file. It is writable, so that the start script can end the diversions of a dead sidecar.
+            - {name: shepherd, mountPath: /etc/hosts, subPath: hosts}
       volumes:
         - name: qdrant-config
           configMap:
