@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -31,6 +32,31 @@ func TestTheLastSurvivorRuns(t *testing.T) {
 	loading.startServer()
 	crashed.startServer()
 	r.requireUnharmed([]*ledger.Ledger{writer})
+}
+
+// TestTheLastSurvivorLosesItsPower after the other two have returned without its writes.
+func TestTheLastSurvivorLosesItsPower(t *testing.T) {
+	r := startRelease(t, setup{})
+	r.create("docs", 1, 3, 2)
+	others, survivor := r.pods[:2], r.pods[2]
+	for _, p := range others {
+		p.killServer()
+		p.reportServer(corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}})
+	}
+	writer := r.write("docs", medium, 20, survivor)
+	r.awaitWrites(writer)
+	r.endure(6 * time.Second) // a flush, and the sidecar's two looks
+	writer.Stop()
+	survivor.loseNode()
+	survivor.reboot()
+	for _, p := range others {
+		p.startServer()
+	}
+	r.awaitLeaderBeside(survivor)
+	survivor.start()
+	survivor.awaitReady()
+	require.Zero(t, r.marked())
+	r.awaitStatus("the replicas of shard docs/0 differ")
 }
 
 // TestTwoOfFivePeersDie has a shard whose other two replicas are on them. The server gives both up, and the consensus follows.

@@ -70,7 +70,10 @@ func (w *Watch) isWithoutConsensus(ctx context.Context) bool {
 func (w *Watch) standingWith(allGone, exempt bool) standing {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.survivor = w.survivor || allGone
+	if allGone && !w.survivor {
+		w.survivor = true
+		w.requests.Go(w.options.Survives)
+	}
 	s := standing{allGone: allGone, survivor: w.survivor, exempt: exempt}
 	if !w.led.IsZero() {
 		s.ledFor = time.Since(w.led)

@@ -61,6 +61,8 @@ type Options struct {
 	Server func() Server
 	Fence  Fence
 	Record *Record
+	// Survives is called when the server begins to acknowledge writes as the last one that runs.
+	Survives func()
 	// Shared is a directory that outlives a restart of the sidecar.
 	Shared string
 	// ServerLog is the path of the LogFile.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -46,7 +47,8 @@ type pod struct {
 	looks    int
 	fencedAt time.Time
 
-	watch *Watch
+	survivals atomic.Int32
+	watch     *Watch
 }
 
 func (p *pod) now() situation {
@@ -150,7 +152,7 @@ func (p *pod) logFailure(t *testing.T, lines int) {
 func (p *pod) startSidecar(t *testing.T, shared string) (end func()) {
 	log := slog.New(slog.DiscardHandler)
 	p.watch = New(Options{
-		Names: kube.Names{StatefulSet: "q"}, Server: func() Server { return p }, Fence: p,
+		Names: kube.Names{StatefulSet: "q"}, Server: func() Server { return p }, Fence: p, Survives: func() { p.survivals.Add(1) },
 		Record: OpenRecord(t.TempDir(), nil, 0, log), Shared: shared, ServerLog: filepath.Join(shared, LogFile), Log: log,
 	})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -321,6 +323,7 @@ func TestTheLastSurvivor(t *testing.T) {
 	surviving := situation{leaderless: true, refuses: true, othersGone: true}
 	withPod(t, "gets its reports through when its peers return", func(t *testing.T, p *pod) {
 		p.spend(time.Minute, surviving)
+		assert.EqualValues(t, 1, p.survivals.Load())
 		p.spend(time.Minute, alone) // they load their collections
 		p.spend(12*time.Second, situation{refuses: true})
 		p.spend(time.Minute, situation{})

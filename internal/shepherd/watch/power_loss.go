@@ -105,6 +105,14 @@ func (w *watcher) storeUncleanStarts(ctx context.Context) error {
 	return start.WriteNote(w.options.Storage, UncleanStartsFile, string(text)+"\n")
 }
 
+// forgetUncleanStarts prevents all marks until the next graceful stop. A last survivor has the only copy of its writes, although
+// no other pod has lost its power.
+func (w *watcher) forgetUncleanStarts() {
+	if err := start.WriteNote(w.options.Storage, UncleanStartsFile, "null\n"); err != nil {
+		w.options.Log.Error("recording that the volume has the only copy of some writes", logfield.Error(err))
+	}
+}
+
 // readUncleanStarts returns nil without a readable file.
 func readUncleanStarts(storage string) (starts uncleanStarts) {
 	text, err := os.ReadFile(start.NotePath(storage, UncleanStartsFile))

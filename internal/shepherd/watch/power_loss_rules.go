@@ -66,7 +66,7 @@ func (l powerLoss) whyNoMarks() string {
 	case !quorum:
 		return "the other peers are no majority: " + whyNoQuorum
 	case l.before == nil:
-		return "it is unknown which other pods have lost their power since its last start"
+		return "it has been the last survivor, or has no record of the other pods' power losses"
 	}
 	for _, m := range l.picture.Members {
 		switch last := l.now[m.Ordinal]; {

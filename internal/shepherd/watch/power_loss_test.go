@@ -65,7 +65,7 @@ func TestWhenAPowerLossMarksNothing(t *testing.T) {
 		"one whose clock went back":    {func(l *powerLoss) { l.before[1], l.now[1] = began, began.Add(-time.Hour) }, "(q-1) has lost its power too"},
 		"one before the last start":    {func(l *powerLoss) { l.before[1], l.now[1] = began, began }, ""},
 		"one that has not reported":    {func(l *powerLoss) { l.reported[0] = false }, "unknown whether"},
-		"a volume of an older sidecar": {func(l *powerLoss) { l.before = nil }, "unknown which"},
+		"a volume of an older sidecar": {func(l *powerLoss) { l.before = nil }, "has no record"},
 		"paused":                       {func(l *powerLoss) { l.paused = true }, "paused"},
 		"a standby":                    {func(l *powerLoss) { l.standby = true }, "standby"},
 		"over the quota":               {func(l *powerLoss) { l.room.Free = 10 }, "quota"},
