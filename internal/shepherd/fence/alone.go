@@ -23,7 +23,8 @@ const (
 
 // Findings are about some peers.
 type Findings struct {
-	// Answered is true if the API server has just spoken of all of them, and of the own pod.
+	// Answered is true if the API server has just spoken of all of them, and of the own pod, and the sidecar had the
+	// CPU time to probe them.
 	Answered bool
 	AllGone  bool
 	// AllDown is true if each that is not gone has a sidecar and no server, as before Kubernetes shows a crash.
@@ -47,18 +48,23 @@ func (f *Fence) Examine(ctx context.Context, ordinals []int) Findings {
 	}
 	f.mu.Unlock()
 	found.AllGone = len(ips) == 0
-	found.AllDown = !slices.ContainsFunc(ips, func(ip string) bool { return !f.isDown(ctx, ip) })
+	found.AllDown = !slices.ContainsFunc(ips, func(ip string) bool {
+		began := time.Now()
+		down := f.isDown(ctx, ip)
+		found.Answered = found.Answered && time.Since(began) < refusalTime*6/5
+		return !down
+	})
 	return found
 }
 
-// isDown reports whether a pod accepts connections for its sidecar, and refuses those for the server's clients.
+// isDown reports whether a pod refuses connections for the server's clients, but not for its sidecar.
 func (f *Fence) isDown(ctx context.Context, ip string) bool {
 	ctx, cancel := context.WithTimeout(ctx, refusalTime)
 	defer cancel()
 	outcome := func(port string) silence.Outcome {
 		return silence.Probe(ctx, f.options.Dial, []string{net.JoinHostPort(ip, port)})
 	}
-	return ip != "" && outcome(restPort) == silence.Refused && outcome(ports[0]) == silence.Accepted
+	return ip != "" && outcome(restPort) == silence.Refused && outcome(ports[0]) != silence.Refused
 }
 
 // Inquire has the evidence on some pods read for a while, and that on the own one.

@@ -46,9 +46,12 @@ func (w *Watch) check(ctx context.Context, collection string) {
 
 // awaitSecondLook returns what is known of some peers when a refusal may be confirmed.
 func (w *Watch) awaitSecondLook(ctx context.Context, ordinals []int) fence.Findings {
-	began := time.Now()
+	began, wereDown := time.Now(), false
 	for {
 		found := w.options.Fence.Examine(ctx, ordinals)
+		// One probe that fails must not end the wait for the kubelet.
+		wereDown = wereDown || found.AllDown
+		found.AllDown = wereDown
 		waited := time.Since(began)
 		if waited >= patience(found, false) || waited >= patience(found, true) && w.isWithoutConsensus(ctx) {
 			return found
