@@ -40,6 +40,7 @@ func (w *Watch) check(ctx context.Context, collection string) {
 	case fenceAndRecord:
 		w.options.Fence.FenceAlone(fmt.Sprintf("it acknowledges writes to shard %s/%d alone, because it has given up the other replicas "+
 			"without the consensus", collection, first.shard))
+		w.recordUnasked()
 		w.recordAll()
 	}
 }

@@ -73,6 +73,17 @@ func (w *Watch) noticeOverwrite(collection string, listed clusterapi.CollectionC
 	}
 }
 
+// recordUnasked records the collections without a sighting too, because a fence ends the server before they can be asked.
+func (w *Watch) recordUnasked() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var spans []protocol.Span
+	for _, collection := range w.collections {
+		spans = append(spans, spanOf(collection, sighting{calm: w.calm.lastOf(collection)}, time.Now()))
+	}
+	w.options.Record.Add(spans...)
+}
+
 func (w *Watch) recordAll() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -353,6 +353,14 @@ func TestWhatIsRecorded(t *testing.T) {
 		p.spend(time.Minute, situation{ended: true})
 		assert.Len(t, requireOneSpan(t, p, began, ended).Collections, 2*mostCollections)
 	})
+	withPod(t, "also those whose turn the fence precedes", func(t *testing.T, p *pod) {
+		began := time.Now()
+		p.spend(0, situation{leaderless: true, refuses: true, collections: 10 * mostCollections})
+		p.logFailure(t, 1)
+		p.spend(calmLogEvery, p.now())
+		p.spend(time.Second, situation{ended: true})
+		assert.Len(t, requireOneSpan(t, p, began, began).Collections, 10*mostCollections)
+	})
 	withPod(t, "from the last read that succeeded", func(t *testing.T, p *pod) {
 		p.spend(time.Hour, situation{leaderless: true})
 		began := time.Now()
