@@ -25,6 +25,8 @@ func (s *scratch) tryRefusal(ctx context.Context) error {
 	if err := s.peer.CreateCollection(ctx, s.keyed, creation); err != nil {
 		return inconclusive{err}
 	}
+	// A server that starts with such a replica is not ready. After an error, remove tries again.
+	defer func() { _ = s.peer.DeleteCollection(ctx, s.keyed) }()
 	if err := s.peer.CreatePartialShardKey(ctx, s.keyed, "partial"); err != nil {
 		return inconclusive{err}
 	}
