@@ -153,7 +153,8 @@ func (p *pod) prepare(ctx context.Context) ([]string, error) {
 	p.env["SHEPHERD_STORAGE"], p.env["SHEPHERD_SHARED"] = p.volume("qdrant-storage"), p.shared()
 	p.env["SHEPHERD_LISTEN"] = loopback(p.ports.watch(p.ordinal()))
 	p.env["SHEPHERD_METRICS_LISTEN"] = loopback(p.ports.watchMetrics(p.ordinal()))
-	delete(p.env, "SHEPHERD_FENCE_AFTER") // loopback cannot be cut, and no start script would end the server
+	delete(p.env, "SHEPHERD_FENCE_AFTER")  // loopback cannot be cut, and no start script would end the server
+	delete(p.env, "SHEPHERD_NODE_FAILURE") // the servers share the machine's /etc/hosts and its boot
 	if err := free(ctx, p.ports.all(p.ordinal())); err != nil {
 		return nil, err
 	}
