@@ -63,7 +63,8 @@ func CompareStates(leader, peer topology.Member, theirs, own map[string]clustera
 }
 
 func (d *difference) compareCollection(self clusterapi.PeerID, theirs, own clusterapi.CollectionState) {
-	if theirs.ReplicationFactor != own.ReplicationFactor {
+	// A new peer that replays the creation of a collection fills in its own defaults for both.
+	if theirs.ReplicationFactor != own.ReplicationFactor || theirs.WriteConsistencyFactor != own.WriteConsistencyFactor {
 		d.Lacks = append(d.Lacks, "the settings of collection "+own.Name)
 	}
 	ours := replicasOf(own)

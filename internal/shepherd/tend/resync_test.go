@@ -83,6 +83,9 @@ func TestPeersThatStayBehind(t *testing.T) {
 			s.Views[1].State.Collections[0].Replicas = []clusterapi.Replica{replica(0, 102, partial), replica(0, 103, active)}
 			s.Views[2].State.Collections[0].ReplicationFactor = 1
 		}, lacks: []string{"the settings of collection c"}, keeps: []string{"shard c/0"}},
+		{name: "it asks for more acknowledgements than the leader", change: func(s *scene) {
+			s.Views[2].State.Collections[0].WriteConsistencyFactor = 2
+		}, lacks: []string{"the settings of collection c"}},
 		{name: "it sees a transfer that is over", change: func(s *scene) {
 			s.Views[2].State.Collections[0].Transfers = []clusterapi.Transfer{{Shard: 0, From: 101, To: 102}}
 		}, lacks: []string{"shard c/0"}},
