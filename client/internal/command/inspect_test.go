@@ -103,31 +103,31 @@ func TestEstimateMemory(t *testing.T) {
 		missing []string
 	}{
 		"plain": {nil, []part{
-			{"vectors", 3_072_000_000, "cached", false, true}, {"vectors, graph", 128_000_000, "cached", false, false}, {"ids", 60_000_000, "pinned", false, false},
+			{"vectors", 3_072_000_000, "cached", true}, {"vectors, graph", 128_000_000, "cached", false}, {"ids", 60_000_000, "pinned", false},
 		}, 3_260_000_000, nil},
 		"int8 in memory, vectors and graph on disk": {func(i *qdrant.CollectionInfo) {
 			placement.Set(vectors(i), qdrant.Memory_Cold)
 			placement.Set(i.GetConfig().GetHnswConfig(), qdrant.Memory_Cold)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(placement.Set(&qdrant.ScalarQuantization{}, qdrant.Memory_Pinned))
 		}, []part{
-			{"vectors", 3_072_000_000, "cold", true, false}, {"vectors, quantized", 772_000_000, "pinned", false, true}, {"vectors, graph", 128_000_000, "cold", true, false}, {"ids", 60_000_000, "pinned", false, false},
+			{"vectors", 3_072_000_000, "cold", false}, {"vectors, quantized", 772_000_000, "pinned", true}, {"vectors, graph", 128_000_000, "cold", false}, {"ids", 60_000_000, "pinned", false},
 		}, 832_000_000, nil},
 		"the same as 1.18 says it": {func(i *qdrant.CollectionInfo) {
 			placement.Flag(vectors(i), true)
 			placement.Flag(i.GetConfig().GetHnswConfig(), true)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(placement.Flag(&qdrant.ScalarQuantization{}, true))
 		}, []part{
-			{"vectors", 3_072_000_000, "cold", true, false}, {"vectors, quantized", 772_000_000, "pinned", false, true}, {"vectors, graph", 128_000_000, "cold", true, false}, {"ids", 60_000_000, "pinned", false, false},
+			{"vectors", 3_072_000_000, "cold", false}, {"vectors, quantized", 772_000_000, "pinned", true}, {"vectors, graph", 128_000_000, "cold", false}, {"ids", 60_000_000, "pinned", false},
 		}, 832_000_000, nil},
 		"a graph of its own, int8 as the vectors": {func(i *qdrant.CollectionInfo) {
 			placement.Set(vectors(i), qdrant.Memory_Cold)
 			vectors(i).HnswConfig = placement.Set(&qdrant.HnswConfigDiff{M: qdrant.PtrOf(uint64(8))}, qdrant.Memory_Pinned)
 			i.Config.QuantizationConfig = qdrant.NewQuantizationScalar(&qdrant.ScalarQuantization{})
 		}, []part{
-			{"vectors", 3_072_000_000, "cold", true, false}, {"vectors, quantized", 772_000_000, "cold", true, true}, {"vectors, graph", 64_000_000, "pinned", false, false}, {"ids", 60_000_000, "pinned", false, false},
+			{"vectors", 3_072_000_000, "cold", false}, {"vectors, quantized", 772_000_000, "cold", true}, {"vectors, graph", 64_000_000, "pinned", false}, {"ids", 60_000_000, "pinned", false},
 		}, 896_000_000, nil},
 		"cold vectors, as in the default installation": {func(i *qdrant.CollectionInfo) { placement.Set(vectors(i), qdrant.Memory_Cold) }, []part{
-			{"vectors", 3_072_000_000, "cold", true, true}, {"vectors, graph", 128_000_000, "cached", false, false}, {"ids", 60_000_000, "pinned", false, false},
+			{"vectors", 3_072_000_000, "cold", true}, {"vectors, graph", 128_000_000, "cached", false}, {"ids", 60_000_000, "pinned", false},
 		}, 3_260_000_000, nil},
 		"named, of other kinds": {func(i *qdrant.CollectionInfo) {
 			i.Config.Params.VectorsConfig = qdrant.NewVectorsConfigMap(map[string]*qdrant.VectorParams{
@@ -138,7 +138,7 @@ func TestEstimateMemory(t *testing.T) {
 			i.Config.Params.SparseVectorsConfig = qdrant.NewSparseVectorsConfig(map[string]*qdrant.SparseVectorParams{"s": {}})
 			i.Config.Params.Payload = nil
 			i.PayloadSchema = map[string]*qdrant.PayloadSchemaInfo{"lang": {}}
-		}, []part{{"vectors a", 2_048_000_000, "cached", false, false}, {"vectors a, quantized", 128_000_000, "pinned", false, true}, {"ids", 60_000_000, "pinned", false, false}}, 2_236_000_000,
+		}, []part{{"vectors a", 2_048_000_000, "cached", false}, {"vectors a, quantized", 128_000_000, "pinned", true}, {"ids", 60_000_000, "pinned", false}}, 2_236_000_000,
 			[]string{"vectors b (multi-vectors: their number is not known)", "sparse vectors", "payload indexes", "payload, which is in memory"}},
 	} {
 		got := estimateMemory(collection(c.change), 2)
