@@ -124,11 +124,10 @@ func Sample() Query {
 
 // Diverse selects hits that are near to a query and different from each other, from the nearest candidates (maximal
 // marginal relevance). A diversity of 0 considers only nearness, 1 only difference. candidates is at most 16384; 0
-// means the limit. The query must be Nearest or one of its variants.
+// means the limit plus the offset, so set it if the pages of a search must fit together. The query must be Nearest or one
+// of its variants.
 //
-// Each shard finds that many candidates. From all of them the server (1.18) keeps that number at random, not the
-// nearest ones, because it has no order for them (lib/collection/src/collection/query.rs, merge of shards). With
-// several shards even the nearest hit may be missing. This is less likely with more candidates.
+// It takes two requests, of which the first finds the candidates. The max_query_limit of a strict mode applies to them.
 func Diverse(query Query, diversity float32, candidates int) Query {
 	return queryFunc(func() (*qdrant.Query, error) {
 		if query == nil {

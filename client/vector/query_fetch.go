@@ -19,6 +19,9 @@ type Prefetch struct {
 // Fetch is a search that runs first. Fuse, Rescore or Formula use its hits, so its Limit should be a multiple of the
 // final limit. The query may contain prefetches of its own. Options for the result of the whole search, such as
 // Offset or WithPayload, are not allowed.
+//
+// Under Rescore or Formula, each shard finds as many hits as the Limit. But if one Fetch of a query contains Fuse or
+// Diverse, which need the hits of all shards, then all of them run in an earlier request, and the Limit is for all shards.
 func Fetch(query Query, options ...Option) Prefetch { return Prefetch{query, options} }
 
 // proto returns the search for the raw API.

@@ -38,12 +38,11 @@ func (c *Collection[T]) Search(ctx context.Context, query Query, options ...Opti
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", act, err)
 	}
-	ctx, request.Timeout = c.patient(ctx, request.Timeout)
-	points, err := c.db.Raw().Query(ctx, request)
+	found, err := c.query(ctx, []*qdrant.QueryPoints{request})
 	if err != nil {
 		return nil, wrap(act, err)
 	}
-	return c.hits(act, points)
+	return c.hits(act, found[0])
 }
 
 // Request is a search of a SearchBatch.
@@ -62,31 +61,24 @@ func (c *Collection[T]) SearchBatch(ctx context.Context, requests ...Request) ([
 	if len(requests) == 0 {
 		return nil, nil
 	}
-	batch := &qdrant.QueryBatchPoints{CollectionName: c.name, QueryPoints: make([]*qdrant.QueryPoints, len(requests))}
+	batch := make([]*qdrant.QueryPoints, len(requests))
 	for i, r := range requests {
 		request, err := c.search(ctx, r.query, r.options, inSearch)
 		if err != nil {
 			return nil, fmt.Errorf("%s: search %d: %w", act, i, err)
 		}
-		if i == 0 {
-			batch.ReadConsistency, batch.Timeout = request.ReadConsistency, request.Timeout
-		}
-		if !proto.Equal(request.GetReadConsistency(), batch.GetReadConsistency()) || request.GetTimeout() != batch.GetTimeout() {
+		batch[i] = request
+		if !proto.Equal(request.GetReadConsistency(), batch[0].GetReadConsistency()) || request.GetTimeout() != batch[0].GetTimeout() {
 			return nil, fmt.Errorf("%s: search %d: %w", act, i, invalidf("its consistency or timeout differs from that of the first search; all searches of a batch must use the same"))
 		}
-		batch.QueryPoints[i] = request
 	}
-	ctx, batch.Timeout = c.patient(ctx, batch.Timeout)
-	results, err := c.db.Raw().QueryBatch(ctx, batch)
+	results, err := c.query(ctx, batch)
 	if err != nil {
 		return nil, wrap(act, err)
 	}
-	if len(results) != len(requests) {
-		return nil, fmt.Errorf("%s: the server answered %d of them", act, len(results))
-	}
 	found := make([][]Hit[T], len(results))
 	for i, result := range results {
-		if found[i], err = c.hits(act, result.GetResult()); err != nil {
+		if found[i], err = c.hits(act, result); err != nil {
 			return nil, err
 		}
 	}
@@ -114,6 +106,9 @@ func (c *Collection[T]) SearchGroups(ctx context.Context, query Query, field str
 	search, err := c.search(ctx, query, options, inGroups)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", act, err)
+	}
+	if err := c.runGroupStages(ctx, search, uint64(max(1, size))); err != nil {
+		return nil, wrap(act, err)
 	}
 	request, err := groupRequest(search, field, size, options...)
 	if err != nil {
