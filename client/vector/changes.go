@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/qdrant/go-client/qdrant"
 
@@ -18,8 +19,13 @@ import (
 // It is not safe for concurrent use.
 type Changes[T any] struct {
 	collection *Collection[T]
-	// changes return the operations of each change.
-	changes []func(context.Context) ([]*qdrant.PointsUpdateOperation, error)
+	changes    []func(context.Context) (prepared, error)
+}
+
+// prepared is what changes send, with the ids that they write to.
+type prepared struct {
+	operations []*qdrant.PointsUpdateOperation
+	ids        []ID
 }
 
 // Changes returns an empty list of changes.
@@ -36,13 +42,14 @@ func (b *Changes[T]) Apply(ctx context.Context) error {
 		return fmt.Errorf("%s: %w", act, c.misuse)
 	}
 	var operations []*qdrant.PointsUpdateOperation
+	var ids []ID
 	var errs []error
 	for i, change := range b.changes {
 		next, err := change(ctx)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("change %d: %w", i, err))
 		}
-		operations = append(operations, next...)
+		operations, ids = append(operations, next.operations...), append(ids, next.ids...)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
@@ -53,17 +60,17 @@ func (b *Changes[T]) Apply(ctx context.Context) error {
 	_, err := c.db.Raw().UpdateBatch(ctx, &qdrant.UpdateBatchPoints{
 		CollectionName: c.name, Wait: new(!c.unwaited), Ordering: c.ordering, Operations: operations,
 	})
-	return wrap(act, err)
+	if err != nil {
+		return wrap(act, err)
+	}
+	return c.checkOwned(ctx, act, ids)
 }
 
-// add appends a change of one operation, or one that is invalid.
-func (b *Changes[T]) add(operation *qdrant.PointsUpdateOperation, err error) *Changes[T] {
-	b.changes = append(b.changes, func(context.Context) ([]*qdrant.PointsUpdateOperation, error) {
-		if err != nil {
-			return nil, err
-		}
-		return []*qdrant.PointsUpdateOperation{operation}, nil
-	})
+// add appends a change of one operation, or one that is invalid. written is nil for a delete.
+func (b *Changes[T]) add(written Selection, operation *qdrant.PointsUpdateOperation, err error) *Changes[T] {
+	ids, _ := written.(pointsSelection)
+	change := prepared{[]*qdrant.PointsUpdateOperation{operation}, slices.Clone(ids)}
+	b.changes = append(b.changes, func(context.Context) (prepared, error) { return change, err })
 	return b
 }
 
@@ -84,26 +91,29 @@ func (b *Changes[T]) Replace(documents ...T) *Changes[T] {
 
 func (b *Changes[T]) upsert(mode qdrant.UpdateMode, documents []T) *Changes[T] {
 	if err := b.collection.db.supports(mode); err != nil {
-		b.changes = append(b.changes, func(context.Context) ([]*qdrant.PointsUpdateOperation, error) { return nil, err })
-		return b
+		return b.add(nil, nil, err)
 	}
-	return b.write(documents, b.collection.appendDocument, func(batch *codec.Batch) []*qdrant.PointsUpdateOperation {
-		return b.collection.upserts(batch, Filter{}, mode)
+	return b.write(documents, b.collection.appendDocument, func(_ context.Context, batch *codec.Batch) ([]*qdrant.PointsUpdateOperation, error) {
+		return b.collection.upserts(batch, Filter{}, mode), nil
 	})
 }
 
 // write appends a change that writes documents, by the operations of each batch.
 func (b *Changes[T]) write(
-	documents []T, appendTo func(*codec.Codec[T], *codec.Batch, *T) error, operationsOf func(*codec.Batch) []*qdrant.PointsUpdateOperation,
+	documents []T, appendTo func(*codec.Codec[T], *codec.Batch, *T) error,
+	operationsOf func(context.Context, *codec.Batch) ([]*qdrant.PointsUpdateOperation, error),
 ) *Changes[T] {
 	encoded := b.collection.encoded(documents, appendTo)
-	b.changes = append(b.changes, func(ctx context.Context) ([]*qdrant.PointsUpdateOperation, error) {
+	b.changes = append(b.changes, func(ctx context.Context) (all prepared, _ error) {
 		batches, err := encoded(ctx)
-		var operations []*qdrant.PointsUpdateOperation
 		for _, batch := range batches {
-			operations = append(operations, operationsOf(batch)...)
+			operations, err := operationsOf(ctx, batch)
+			if err != nil {
+				return all, wrap("looking for the shard keys of its documents", err)
+			}
+			all = prepared{append(all.operations, operations...), append(all.ids, batch.IDs()...)}
 		}
-		return operations, err
+		return all, err
 	})
 	return b
 }
@@ -111,7 +121,7 @@ func (b *Changes[T]) write(
 // Delete deletes the selected documents.
 func (b *Changes[T]) Delete(which Selection) *Changes[T] {
 	selector, err := b.collection.selector(which)
-	return b.add(qdrant.NewPointsUpdateDeletePoints(&qdrant.PointsUpdateOperation_DeletePoints{
+	return b.add(nil, qdrant.NewPointsUpdateDeletePoints(&qdrant.PointsUpdateOperation_DeletePoints{
 		Points: selector, ShardKeySelector: b.collection.shards,
 	}), err)
 }
@@ -119,7 +129,7 @@ func (b *Changes[T]) Delete(which Selection) *Changes[T] {
 // SetPayload sets some payload fields of the selected documents.
 func (b *Changes[T]) SetPayload(which Selection, fields map[string]any) *Changes[T] {
 	selector, payload, err := b.payload(which, fields, false)
-	return b.add(qdrant.NewPointsUpdateSetPayload(&qdrant.PointsUpdateOperation_SetPayload{
+	return b.add(which, qdrant.NewPointsUpdateSetPayload(&qdrant.PointsUpdateOperation_SetPayload{
 		PointsSelector: selector, Payload: payload, ShardKeySelector: b.collection.shards,
 	}), err)
 }
@@ -127,7 +137,7 @@ func (b *Changes[T]) SetPayload(which Selection, fields map[string]any) *Changes
 // OverwritePayload replaces the whole payload of the selected documents.
 func (b *Changes[T]) OverwritePayload(which Selection, fields map[string]any) *Changes[T] {
 	selector, payload, err := b.payload(which, fields, true)
-	return b.add(qdrant.NewPointsUpdateOverwritePayload(&qdrant.PointsUpdateOperation_OverwritePayload{
+	return b.add(which, qdrant.NewPointsUpdateOverwritePayload(&qdrant.PointsUpdateOperation_OverwritePayload{
 		PointsSelector: selector, Payload: payload, ShardKeySelector: b.collection.shards,
 	}), err)
 }
@@ -147,7 +157,7 @@ func (b *Changes[T]) DeletePayload(which Selection, fields ...string) *Changes[T
 	if err == nil {
 		err = b.collection.deletable(fields)
 	}
-	return b.add(qdrant.NewPointsUpdateDeletePayload(&qdrant.PointsUpdateOperation_DeletePayload{
+	return b.add(which, qdrant.NewPointsUpdateDeletePayload(&qdrant.PointsUpdateOperation_DeletePayload{
 		PointsSelector: selector, Keys: fields, ShardKeySelector: b.collection.shards,
 	}), err)
 }
@@ -159,18 +169,14 @@ func (b *Changes[T]) ClearPayload(which Selection) *Changes[T] {
 	}
 	selector, err := b.collection.selector(which)
 	err = errors.Join(err, b.collection.noTexts())
-	return b.add(qdrant.NewPointsUpdateClearPayload(&qdrant.PointsUpdateOperation_ClearPayload{
+	return b.add(which, qdrant.NewPointsUpdateClearPayload(&qdrant.PointsUpdateOperation_ClearPayload{
 		Points: selector, ShardKeySelector: b.collection.shards,
 	}), err)
 }
 
 // UpdateVectors replaces vectors of existing documents.
 func (b *Changes[T]) UpdateVectors(documents ...T) *Changes[T] {
-	return b.write(documents, (*codec.Codec[T]).AppendVectors, func(batch *codec.Batch) []*qdrant.PointsUpdateOperation {
-		return []*qdrant.PointsUpdateOperation{qdrant.NewPointsUpdateUpdateVectors(&qdrant.PointsUpdateOperation_UpdateVectors{
-			Points: batch.Vectors(), ShardKeySelector: b.collection.shards, UpdateFilter: b.collection.within(Filter{}).proto(),
-		})}
-	})
+	return b.write(documents, (*codec.Codec[T]).AppendVectors, b.collection.vectorUpdates)
 }
 
 // DeleteVectors deletes named vectors of the selected documents.
@@ -179,7 +185,7 @@ func (b *Changes[T]) DeleteVectors(which Selection, names ...string) *Changes[T]
 	if err == nil {
 		err = b.collection.hasVectors(names)
 	}
-	return b.add(qdrant.NewPointsUpdateDeleteVectors(&qdrant.PointsUpdateOperation_DeleteVectors{
+	return b.add(which, qdrant.NewPointsUpdateDeleteVectors(&qdrant.PointsUpdateOperation_DeleteVectors{
 		PointsSelector: selector, Vectors: &qdrant.VectorsSelector{Names: names}, ShardKeySelector: b.collection.shards,
 	}), err)
 }

@@ -238,6 +238,9 @@ func (c *Collection[T]) WithoutWait() *Collection[T] {
 
 // WithShardKeys returns the same collection limited to some shard keys, for reads and writes. A key is a string or a
 // number that is not negative. Use it with collections that were created with CustomSharding.
+//
+// With several keys, Upsert writes each document under all of them. A change by ids reaches its documents under whichever
+// key they are, and only Changes does not report ids that none has.
 func (c *Collection[T]) WithShardKeys(keys ...any) *Collection[T] {
 	other := *c
 	other.shards = nil

@@ -58,7 +58,7 @@ func (c *Collection[T]) upsert(ctx context.Context, documents []T, condition Fil
 	if err != nil {
 		return err
 	}
-	return c.sendAll(batches, "writing %d documents to collection %s", func(batch *codec.Batch) error {
+	return c.sendAll(ctx, batches, "writing %d documents to collection %s", func(batch *codec.Batch) error {
 		return c.write(ctx, batch, condition, mode, !c.unwaited)
 	})
 }
@@ -152,12 +152,12 @@ func encode[T any](server *properties[T], documents []T, appendTo func(*codec.Co
 
 // sendAll sends the batches one after another. It continues after a batch that the server refuses, and stops after an
 // error that the next batches would meet too.
-func (c *Collection[T]) sendAll(batches []*codec.Batch, act string, send func(*codec.Batch) error) error {
+func (c *Collection[T]) sendAll(ctx context.Context, batches []*codec.Batch, act string, send func(*codec.Batch) error) error {
 	var done outcome
 	for i, batch := range batches {
 		err := wrap(fmt.Sprintf(act, batch.Len(), c.name), send(batch))
 		if err == nil {
-			done.acknowledged += batch.Len()
+			done.acknowledged = append(done.acknowledged, batch.IDs()...)
 			continue
 		}
 		done.failed(batch.IDs(), err)
@@ -168,6 +168,7 @@ func (c *Collection[T]) sendAll(batches []*codec.Batch, act string, send func(*c
 			break
 		}
 	}
+	c.checkWritten(ctx, &done)
 	return done.err()
 }
 
@@ -190,7 +191,7 @@ func documentAt(position int, err error) error {
 
 // outcome is the combined result of several requests.
 type outcome struct {
-	acknowledged int
+	acknowledged []ID
 	failures     []PointError
 }
 
@@ -205,10 +206,10 @@ func (o *outcome) err() error {
 	switch {
 	case len(o.failures) == 0:
 		return nil
-	case o.acknowledged == 0:
+	case len(o.acknowledged) == 0:
 		return o.failures[0].Err
 	}
-	return &PartialError{Acknowledged: o.acknowledged, Failed: o.failures}
+	return &PartialError{Acknowledged: len(o.acknowledged), Failed: o.failures}
 }
 
 // Get returns the documents with the given ids, with their vectors, in the order of the ids. It omits ids that do not
@@ -369,8 +370,7 @@ func (c *Collection[T]) payload(
 	if request.Payload, err = c.partial(fields, all); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	_, err = send(ctx, request)
-	return wrap(act, err)
+	return c.change(ctx, act, which, func() (*qdrant.UpdateResult, error) { return send(ctx, request) })
 }
 
 // DeletePayload deletes payload fields of the selected documents.
@@ -383,10 +383,11 @@ func (c *Collection[T]) DeletePayload(ctx context.Context, which Selection, fiel
 	if err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	_, err = c.db.Raw().DeletePayload(ctx, &qdrant.DeletePayloadPoints{
-		CollectionName: c.name, Wait: new(!c.unwaited), PointsSelector: selector, Keys: fields, Ordering: c.ordering, ShardKeySelector: c.shards,
+	return c.change(ctx, act, which, func() (*qdrant.UpdateResult, error) {
+		return c.db.Raw().DeletePayload(ctx, &qdrant.DeletePayloadPoints{
+			CollectionName: c.name, Wait: new(!c.unwaited), PointsSelector: selector, Keys: fields, Ordering: c.ordering, ShardKeySelector: c.shards,
+		})
 	})
-	return wrap(act, err)
 }
 
 // ClearPayload deletes the whole payload of the selected documents. The vectors remain.
@@ -399,10 +400,11 @@ func (c *Collection[T]) ClearPayload(ctx context.Context, which Selection) error
 	if err = errors.Join(err, c.noTexts()); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	_, err = c.db.Raw().ClearPayload(ctx, &qdrant.ClearPayloadPoints{
-		CollectionName: c.name, Wait: new(!c.unwaited), Points: selector, Ordering: c.ordering, ShardKeySelector: c.shards,
+	return c.change(ctx, act, which, func() (*qdrant.UpdateResult, error) {
+		return c.db.Raw().ClearPayload(ctx, &qdrant.ClearPayloadPoints{
+			CollectionName: c.name, Wait: new(!c.unwaited), Points: selector, Ordering: c.ordering, ShardKeySelector: c.shards,
+		})
 	})
-	return wrap(act, err)
 }
 
 // UpdateVectors replaces vectors of existing documents. It uses only the id and the vectors that are not empty of
@@ -412,11 +414,18 @@ func (c *Collection[T]) UpdateVectors(ctx context.Context, documents ...T) error
 	if err != nil {
 		return err
 	}
-	return c.sendAll(batches, "updating the vectors of %d documents of collection %s", func(batch *codec.Batch) error {
-		_, err := c.db.Raw().UpdateVectors(ctx, &qdrant.UpdatePointVectors{
-			CollectionName: c.name, Wait: new(!c.unwaited), Points: batch.Vectors(), Ordering: c.ordering, ShardKeySelector: c.shards,
-			UpdateFilter: c.within(Filter{}).proto(),
-		})
+	return c.sendAll(ctx, batches, "updating the vectors of %d documents of collection %s", func(batch *codec.Batch) error {
+		operations, err := c.vectorUpdates(ctx, batch)
+		for _, operation := range operations {
+			update := operation.GetUpdateVectors()
+			_, err = c.db.Raw().UpdateVectors(ctx, &qdrant.UpdatePointVectors{
+				CollectionName: c.name, Wait: new(!c.unwaited), Ordering: c.ordering,
+				Points: update.Points, ShardKeySelector: update.ShardKeySelector, UpdateFilter: update.UpdateFilter,
+			})
+			if err != nil {
+				break
+			}
+		}
 		return err
 	})
 }
@@ -431,11 +440,12 @@ func (c *Collection[T]) DeleteVectors(ctx context.Context, which Selection, name
 	if err := c.hasVectors(names); err != nil {
 		return fmt.Errorf("%s: %w", act, err)
 	}
-	_, err = c.db.Raw().DeleteVectors(ctx, &qdrant.DeletePointVectors{
-		CollectionName: c.name, Wait: new(!c.unwaited), PointsSelector: selector, Vectors: &qdrant.VectorsSelector{Names: names},
-		Ordering: c.ordering, ShardKeySelector: c.shards,
+	return c.change(ctx, act, which, func() (*qdrant.UpdateResult, error) {
+		return c.db.Raw().DeleteVectors(ctx, &qdrant.DeletePointVectors{
+			CollectionName: c.name, Wait: new(!c.unwaited), PointsSelector: selector, Vectors: &qdrant.VectorsSelector{Names: names},
+			Ordering: c.ordering, ShardKeySelector: c.shards,
+		})
 	})
-	return wrap(act, err)
 }
 
 // Selection selects the documents of a change: Points, or a Filter.
@@ -484,7 +494,7 @@ func (c *Collection[T]) selector(which Selection) (*qdrant.PointsSelector, error
 		}
 	}
 	selector, err := which.selector()
-	if err != nil || c.tenant == nil {
+	if err != nil || c.tenant == nil && !c.hasSeveralKeys() {
 		return selector, err
 	}
 	switch which := which.(type) {

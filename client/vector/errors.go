@@ -18,8 +18,8 @@ import (
 var (
 	// ErrNotFound means that the collection, alias, snapshot or shard key does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrNoDocument means that there is no document with the id that One or a query names. Other calls omit ids that do
-	// not exist.
+	// ErrNoDocument means that there is no document with the id that One, a query or a change names. Other calls omit ids
+	// that do not exist.
 	ErrNoDocument = errors.New("there is no such document")
 	// ErrExists means that the name already exists.
 	ErrExists = errors.New("already exists")
@@ -161,6 +161,36 @@ func (e *DocumentError) Error() string {
 
 // Is makes a DocumentError an ErrInvalid.
 func (e *DocumentError) Is(target error) bool { return target == ErrInvalid }
+
+// TakenError is returned for a tenant's write to ids that documents of other tenants have.
+type TakenError struct {
+	// IDs are those that were not written.
+	IDs []ID
+}
+
+func (e *TakenError) Error() string {
+	return nameIDs(e.IDs) + ": not written, because another tenant has a document with that id; derive ids from the tenant, with NameID"
+}
+
+// Is makes a TakenError an ErrExists and an ErrInvalid.
+func (e *TakenError) Is(target error) bool { return target == ErrExists || target == ErrInvalid }
+
+// nameIDs names the first of some ids in a message.
+func nameIDs(ids []ID) string {
+	const most = 10
+	names := make([]string, min(most, len(ids)))
+	for i := range names {
+		names[i] = ids[i].String()
+	}
+	switch text := strings.Join(names, ", "); {
+	case len(ids) == 1:
+		return "id " + text
+	case len(ids) > most:
+		return fmt.Sprintf("ids %s and %d more", text, len(ids)-most)
+	default:
+		return "ids " + text
+	}
+}
 
 // PointError is the error of a single point.
 type PointError struct {

@@ -76,11 +76,15 @@ func (l *load[T]) send(ctx context.Context, batch routedBatch[T]) error {
 	if err := l.pace.await(ctx, batch.Len()); err != nil {
 		return err
 	}
-	if l.options.OnlyNew {
-		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_InsertOnly, l.waits)
-	}
-	if !l.options.Merge {
-		return c.write(ctx, batch.Batch, Filter{}, qdrant.UpdateMode_Upsert, l.waits)
+	if l.options.OnlyNew || !l.options.Merge {
+		mode := qdrant.UpdateMode_Upsert
+		if l.options.OnlyNew {
+			mode = qdrant.UpdateMode_InsertOnly
+		}
+		if err := c.write(ctx, batch.Batch, Filter{}, mode, l.waits); err != nil {
+			return err
+		}
+		return c.checkOwned(ctx, "writing to collection "+c.name, batch.IDs())
 	}
 	// New points are inserted first, because the other operations fail without their point.
 	operations := c.upserts(batch.Batch, Filter{}, qdrant.UpdateMode_InsertOnly)

@@ -19,6 +19,7 @@ type properties[T any] struct {
 	codec     *codec.Codec[T] // knows the sizes of all vectors
 	sizes     map[string]int  // of the vectors, by name
 	documents int             // the maximum in a request
+	ids       int             // the maximum in the filter of a scroll
 	// customSharding: the application has created the shards, for its shard keys.
 	customSharding bool
 	ef             uint64        // the maximum of a search; 0 means no limit
@@ -29,8 +30,12 @@ type properties[T any] struct {
 	read           time.Time
 }
 
+// mostIDs keeps a request that names ids far below the size that a server takes.
+const mostIDs = 10_000
+
 func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T] {
 	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info), vectors: vectorconfig.Dense(info), tuning: c.tuningOf(info), read: time.Now()}
+	p.ids = mostIDs
 	p.codec = c.codec.Sized(p.sizes)
 	p.customSharding = info.GetConfig().GetParams().GetShardingMethod() == qdrant.ShardingMethod_Custom
 	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {
@@ -39,6 +44,7 @@ func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T]
 		if rate := strict.GetReadRateLimit(); rate > 0 { // each point counts, and a call waits only some seconds for its turn
 			p.page = uint32(strictmode.Within(max(1, int(rate)/10), p.page))
 		}
+		p.ids = strictmode.Within(strictmode.Within(mostIDs, p.page), strict.GetConditionMaxSize())
 	}
 	return p
 }

@@ -26,8 +26,11 @@ type tenant struct {
 //   - Reads and changes by ids or filters see only the documents of the tenant. So do ids in queries, which take another
 //     call.
 //   - Documents must have the tenant's value. It cannot be changed or deleted.
-//   - Writes do not replace documents of other tenants. Their ids are taken, so derive ids from the tenant and the name of
-//     a document, with NameID.
+//   - The ids of other tenants' documents are taken, so derive ids from the tenant and the name of a document, with NameID.
+//     A write to such an id changes nothing, and returns a *TakenError after it has written the other documents. Deleting
+//     it is no error, like deleting any id that the tenant does not have.
+//   - A write looks for taken ids with a read afterwards. With WithoutWait, and in Load, that read misses a document of
+//     another tenant that is still in the server's queue.
 //   - Calls that concern the whole collection, such as Alter and Drop, are refused, and so are lookups in other
 //     collections. Info and AwaitIndexed describe the whole collection.
 //

@@ -3,6 +3,7 @@ package vector_test
 import (
 	"iter"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -114,14 +115,18 @@ func TestATenantSeesAndChangesOnlyItsOwn(t *testing.T) {
 			"payload of all":  func() error { return ann.SetPayload(ctx, vector.Everything(), read) },
 			"overwritten":     func() error { return ann.OverwritePayload(ctx, vector.Points(every...), read) },
 			"deleted field":   func() error { return ann.DeletePayload(ctx, vector.Points(every...), "status") },
-			"cleared":         func() error { return ann.ClearPayload(ctx, vector.Everything()) },
+			"cleared all":     func() error { return ann.ClearPayload(ctx, vector.Everything()) },
 			"vectors":         func() error { return ann.UpdateVectors(ctx, letter{ID: 11, Text: []float32{5}}) },
 			"several, by ids": func() error { return ann.Changes().Upsert(stolen...).ClearPayload(vector.Points(every...)).Apply(ctx) },
 			"several, by other": func() error {
 				return ann.Changes().Delete(vector.Where("owner").Is("bob")).UpdateVectors(stolen...).Apply(ctx)
 			},
 		} {
-			require.NoError(t, write(), name)
+			if strings.HasSuffix(name, " all") {
+				require.NoError(t, write(), name)
+			} else {
+				require.ErrorAs(t, write(), new(*vector.TakenError), name)
+			}
 		}
 		require.NoError(t, ann.Delete(ctx, every...))
 		n, err := ann.Count(ctx, vector.Filter{})
