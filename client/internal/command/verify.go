@@ -47,7 +47,7 @@ type finding struct {
 func verifyCommand(p Process) *cobra.Command {
 	o := &verifyOptions{}
 	cmd := command(p, "verify COLLECTION", "Check the count, index, recall and expected hits of a collection", commandline.Arguments(1, 1), o.define, o.run)
-	cmd.Long = "Wait for the index of a collection, and check its count, index, vectors, recall and expected hits. The exit code is 1 if a check fails.\n\n" +
+	cmd.Long = "Wait for the index of a collection, and check its count, index, scores, vectors, recall and expected hits. The exit code is 1 if a check fails.\n\n" +
 		"Each line of --queries has a text, a vector or the ID of a point (like), and the IDs that must be among the hits:\n\n" +
 		`  {"text": "my disk is too small", "expect": [17, "grow.md"]}`
 	return cmd
@@ -56,7 +56,7 @@ func verifyCommand(p Process) *cobra.Command {
 func (o *verifyOptions) define(f *commandline.Set) {
 	f.Uint64Var(&o.points, "points", 0, "exact number of points")
 	f.Uint64Var(&o.minPoints, "min-points", 1, "least number of points")
-	f.Float64Var(&o.recall, "recall", 0.95, "least recall with the collection's search parameters; 0 skips the check and its exact searches")
+	f.Float64Var(&o.recall, "recall", 0.95, "least recall with the collection's search parameters; 0 skips the check, and all exact searches")
 	f.IntVar(&o.searches.Sample, "sample", 200, "number of random points that measure the recall")
 	f.IntVar(&o.searches.Limit, "limit", 10, "number of hits of a search")
 	f.StringVar(&o.searches.Vector, "vector-name", "", "name of the vector in the collection; by default the unnamed or the only vector")
@@ -120,11 +120,14 @@ func (o *verifyOptions) verify(ctx context.Context, s *settings, db *vector.DB, 
 		return v, err
 	}
 	hasDense := len(vectorconfig.Dense(info.Raw)) > 0
+	measures := o.recall > 0 && points.Value > 1 && hasDense
 	for _, check := range []struct {
 		applies bool
 		run     func() (finding, error)
 	}{
-		{o.recall > 0 && points.Value > 1 && hasDense, func() (finding, error) { return o.checkRecall(ctx, s, db, name, info) }},
+		{!o.allowDegenerate && hasDense, func() (finding, error) { return o.checkScores(ctx, c, info) }},
+		{measures, func() (finding, error) { return o.checkRecall(ctx, s, db, name, info) }},
+		{measures, func() (finding, error) { return o.checkOwnVectors(ctx, s, c, info) }},
 		{o.queries != "", func() (finding, error) { return o.checkHits(ctx, s, c, info, expectations) }},
 		{!o.allowDegenerate && hasDense, func() (finding, error) { return o.checkSample(ctx, c, info) }},
 	} {

@@ -99,6 +99,9 @@ func (o *verifyOptions) missingHits(ctx context.Context, c *vector.Collection[do
 	}
 	options = append(options, o.searches.Filter, vector.Limit(o.searches.Limit), vector.WithoutPayload(), vector.WithoutVectors())
 	hits, err := c.Search(ctx, query, options...)
+	if broken := withoutScore(hits); len(broken) > 0 && !o.allowDegenerate {
+		return nil, fmt.Errorf("the points %v have scores that are not finite; write their vectors again, or delete them", broken)
+	}
 	return slices.DeleteFunc(slices.Clone(e.Expect), func(name pointName) bool {
 		return slices.ContainsFunc(hits, func(hit vector.Hit[document]) bool { return hit.ID == idOrName(string(name)) })
 	}), err

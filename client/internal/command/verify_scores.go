@@ -1,0 +1,52 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/internal/vectorconfig"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+)
+
+// checkScores looks for vectors with NaN or infinity. One is enough to fail every search over REST, so a sample cannot do.
+// The query subtracts a score from itself. That is 0 unless the score is not finite, and the server ranks NaN first in such a
+// query, whatever the distance is.
+func (o *verifyOptions) checkScores(ctx context.Context, c *vector.Collection[document], info vector.Info) (finding, error) {
+	limit := strictmode.Within(10, strictmode.Of(info.Raw).GetMaxQueryLimit())
+	options, detail := []vector.Option{vector.Limit(limit), vector.WithoutPayload(), vector.WithoutVectors()}, "finite in a search that is not exact"
+	if o.recall > 0 && !strictmode.RefusesExact(info.Raw) {
+		options, detail = append(options, vector.Exact()), "finite for all points"
+	}
+	dense := vectorconfig.Dense(info.Raw)
+	for _, name := range slices.Sorted(maps.Keys(dense)) {
+		ones := slices.Repeat([]float32{1}, int(dense[name].GetSize()))
+		example := []vector.Example{vector.ByVector(ones)}
+		if dense[name].GetMultivectorConfig() != nil {
+			example[0] = vector.ByMulti([][]float32{ones})
+		}
+		query := vector.Recommend{Positive: example, Negative: example, Strategy: vector.SumScores}
+		hits, err := c.Search(ctx, query, append(options, vector.Using(name))...)
+		if err != nil {
+			return finding{}, err
+		}
+		if broken := withoutScore(hits); len(broken) > 0 {
+			return finding{Check: "scores", Detail: fmt.Sprintf("not finite for the points %v, so the vector %q has NaN or infinity there; "+
+				"write those points again, or delete them", broken, name)}, nil
+		}
+	}
+	return finding{"scores", true, 1, detail}, nil
+}
+
+// withoutScore returns the ids of the hits whose scores are not finite.
+func withoutScore(hits []vector.Hit[document]) (ids []vector.ID) {
+	for _, hit := range hits {
+		if score := float64(hit.Score); math.IsNaN(score) || math.IsInf(score, 0) {
+			ids = append(ids, hit.ID)
+		}
+	}
+	return ids
+}
