@@ -24,6 +24,7 @@ type copying struct {
 	promotion promoteOptions
 	to        destination
 	embedding embedding
+	rounding  rounding
 }
 
 func copyCommand(p Process) *cobra.Command {
@@ -39,6 +40,7 @@ func copyCommand(p Process) *cobra.Command {
 
 func (c *copying) define(f *commandline.Set) {
 	c.to.define(f)
+	c.rounding.define(f)
 	c.embedding.defineWriting(f, "payload field")
 	f.StringVar(&c.vectorName, "vector-name", "", "with --embed: the vector to compute, which may be new; by default the unnamed or the only vector")
 	f.StringVar(&c.output, "output", "text", "text or json, of the summary")
@@ -50,7 +52,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
-	f.BoolVar(&c.exact, "exact", false, "stop before a point that the copy would change, and refuse a FROM that does not show all its points yet")
+	f.BoolVar(&c.exact, "exact", false, "refuse a copy that would change vectors, and a FROM that does not show all its points yet; --exact=false implies --allow-rounding")
 	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages")
 }
 
@@ -74,6 +76,8 @@ func (c *copying) check(s *settings, from, to string) error {
 	}
 	if !s.flags.Changed("exact") {
 		c.exact = c.onlyMissing
+	} else if !c.exact {
+		c.rounding.allowed = true
 	}
 	if err := c.otherCluster.check(s.flags); err != nil {
 		return err
@@ -108,7 +112,7 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 		}
 	}
 	source.noteLostPrecision(from)
-	source.pageSize = c.pageSize
+	source.pageSize, source.rounding = c.pageSize, c.rounding
 	if err := c.to.find(ctx, s, other, to); err != nil {
 		return err
 	}
@@ -203,9 +207,6 @@ func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 func (c *copying) prepared(points documents) documents {
 	return func(yield func(document, error) bool) {
 		for one, err := range points {
-			if err == nil && c.exact {
-				err = checkExactPoint(one)
-			}
 			if err == nil {
 				one, err = c.withText(one)
 			}

@@ -2,8 +2,6 @@ package command
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -46,17 +44,6 @@ func checkExactDestination(source, destination *qdrant.CollectionInfo) error {
 		if normalizes(stored[name]) && !normalizes(params) {
 			return fmt.Errorf("nothing is copied: the destination has the distance Cosine, and would scale the vector %q to the length 1; %s",
 				name, inexactAdvice)
-		}
-	}
-	return nil
-}
-
-// checkExactPoint refuses a point that may have been rounded on its way from the source.
-func checkExactPoint(one document) error {
-	for _, name := range slices.Sorted(maps.Keys(one.Payload)) {
-		if mayBeRounded(one.Payload[name]) {
-			return fmt.Errorf("point %s is not copied: its field %s has a number above 2^63-1, which the server rounds over gRPC; "+
-				"leave such points out with --filter, %s", one.ID, name, inexactAdvice)
 		}
 	}
 	return nil

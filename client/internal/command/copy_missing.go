@@ -31,7 +31,9 @@ func (c *copying) missingPoints(ctx context.Context, source *origin, examined fu
 			key := page[0].shardKey // a page has only one
 			for one, err := range sizes.get(ctx, ofShardKey(source.c, key), ids) {
 				one.shardKey = key
-				source.noteRounding(one.Payload)
+				if err == nil {
+					err = source.rounding.check(source.s, one)
+				}
 				if !yield(one, err) || err != nil {
 					return
 				}

@@ -44,21 +44,6 @@ func TestALoadOfOnlyNewPointsReplacesNone(t *testing.T) {
 	assert.Contains(t, s.line("query live --id 2"), "edited")
 }
 
-func TestWhichPointsAnExactCopyRefuses(t *testing.T) {
-	for name, c := range map[string]struct {
-		value   any
-		refused bool
-	}{
-		"a large integer":  {int64(1<<63 - 1), false},
-		"a fraction":       {0.5, false},
-		"an unsigned hash": {float64(1 << 63), true},
-		"a nested one":     {map[string]any{"a": []any{float64(1<<64 - 1)}}, true},
-	} {
-		err := checkExactPoint(document{Payload: map[string]any{"v": c.value}})
-		assert.Equal(t, c.refused, err != nil, name)
-	}
-}
-
 func TestCopyOfMissingPointsRoundsNone(t *testing.T) {
 	s := startServer(t)
 	const hash = "18446744073709551613"

@@ -21,6 +21,7 @@ type export struct {
 	file                       vectorfile.Options
 	noPayload, noIDs, restart  bool
 	pageSize                   int
+	rounding                   rounding
 }
 
 func exportCommand(p Process) *cobra.Command {
@@ -46,6 +47,7 @@ func (e *export) define(f *commandline.Set) {
 	f.BoolVar(&e.noPayload, "no-payload", false, "write no payload; required for fbin and npy, which have none")
 	f.BoolVar(&e.noIDs, "no-ids", false, "fbin, npy: write documents whose IDs are not the numbers of their rows, and lose the IDs")
 	f.IntVar(&e.pageSize, "page-size", 1000, "most documents in a request; large ones come in smaller pages")
+	e.rounding.define(f)
 	f.BoolVar(&e.restart, "restart", false, "start over instead of continuing an earlier export")
 }
 
@@ -66,7 +68,7 @@ func (e *export) run(ctx context.Context, s *settings, args []string) (err error
 	}
 	source.noteLostPrecision(collection)
 	source.filter = source.filter.And(slice)
-	source.pageSize = e.pageSize
+	source.pageSize, source.rounding = e.pageSize, e.rounding
 	rows, err := e.selectRows(source, format)
 	if err == nil {
 		err = e.deliver(ctx, s, rows, path)

@@ -22,6 +22,7 @@ type migrating struct {
 	shards, replicas, pageSize int
 	onlyPlan, noAliases        bool
 	keepSettings               bool
+	rounding                   rounding
 	output                     string
 }
 
@@ -38,6 +39,7 @@ func migrateCommand(p Process) *cobra.Command {
 func (m *migrating) define(f *commandline.Set) {
 	m.otherCluster.define(f, "it receives the copies")
 	f.Require("to")
+	m.rounding.define(f)
 	f.BoolVar(&m.onlyPlan, "plan", false, "compare and print the plan; differences are no failure. It changes no data, but can create an empty collection for a moment")
 	f.BoolVar(&m.yes, "yes", false, "change finished copies; after the switch, that undoes the new writes of applications")
 	f.BoolVar(&m.deleteSurplus, "delete", false, "delete the points that the source lacks, from the collections that this command has created from it")
@@ -128,6 +130,7 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 			return err
 		}
 		p.plan.named = len(names) > 0
+		p.from.rounding = m.rounding
 		m.pairs = append(m.pairs, p)
 	}
 	if err := m.checkDistinct(ctx); err != nil {
@@ -201,7 +204,7 @@ func (m *migration) findLeftoverAliases(plan collectionPlan) {
 func (m *migration) report() migrationReport {
 	var plans []collectionPlan
 	for _, p := range m.pairs {
-		p.plan.Rounded = p.from.rounded
+		p.plan.Rounded, p.plan.mayRound = p.from.rounding.fields, m.rounding.allowed
 		plans = append(plans, p.plan)
 	}
 	return reportOf(plans, m.leftovers...)

@@ -83,7 +83,7 @@ func (p *pair) counted(all documents, show *reporter) documents {
 		for one, err := range all {
 			p.plan.Points++
 			p.scanned.add(one.ID)
-			p.from.noteRounding(one.Payload)
+			p.from.rounding.find(one)
 			show.update(vector.LoadStats{Phase: vector.LoadUploading, Acknowledged: int(p.plan.Points)})
 			if !yield(one, err) {
 				return
@@ -204,7 +204,9 @@ func (p *pair) pointsToWrite(ctx context.Context) documents {
 					return fmt.Errorf("at the source: %w; --page-size makes the requests smaller", err)
 				}
 				one.shardKey = p.keys[batch.Key]
-				p.from.noteRounding(one.Payload)
+				if err := p.from.rounding.check(p.m.s, one); err != nil {
+					return err
+				}
 				if !yield(one, nil) {
 					return errLoadEnded
 				}

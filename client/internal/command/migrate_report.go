@@ -15,6 +15,9 @@ type migrationReport struct {
 	Collections []collectionPlan `json:"collections"`
 	// Leftovers names the copies, and their aliases, that the source does not have.
 	Leftovers []string `json:"leftovers,omitempty"`
+
+	// accepted is true if both sides are equal, apart from rounded fields that the user has allowed.
+	accepted bool
 }
 
 // collectionPlan says what separates a collection from its copy, and what this run has done about it.
@@ -41,16 +44,19 @@ type collectionPlan struct {
 	// Settings are the lines of changedSettings.
 	Settings []string `json:"settings,omitempty"`
 
-	movesAlias, named bool
+	movesAlias, named, mayRound bool
 }
 
 func (p collectionPlan) differs() bool { return p.Missing+p.Changed+p.Surplus > 0 || len(p.Lacks) > 0 }
 
-func (p collectionPlan) unproven() bool { return !p.Compared || p.Doubt != "" || p.differs() }
+func (p collectionPlan) unproven() bool {
+	return !p.Compared || p.Doubt != "" || p.differs() || len(p.Rounded) > 0 && !p.mayRound
+}
 
 func reportOf(plans []collectionPlan, leftovers ...string) migrationReport {
-	equal := len(leftovers) == 0 && !slices.ContainsFunc(plans, collectionPlan.unproven)
-	return migrationReport{Equal: equal, Collections: plans, Leftovers: leftovers}
+	accepted := len(leftovers) == 0 && !slices.ContainsFunc(plans, collectionPlan.unproven)
+	rounded := slices.ContainsFunc(plans, func(p collectionPlan) bool { return len(p.Rounded) > 0 })
+	return migrationReport{Equal: accepted && !rounded, Collections: plans, Leftovers: leftovers, accepted: accepted}
 }
 
 func (r migrationReport) isFirstPass() bool {
@@ -58,23 +64,20 @@ func (r migrationReport) isFirstPass() bool {
 }
 
 func (r migrationReport) err() error {
-	if r.Equal {
+	if r.accepted {
 		return nil
 	}
 	return errors.New("both sides are not equal: mend what is named above, and run the command with --delete --yes while the writers pause")
 }
 
 func (r migrationReport) String() string {
-	if !r.Equal {
-		return r.table()
+	switch {
+	case r.Equal:
+		return r.table() + "both sides are equal\n"
+	case r.accepted:
+		return r.table() + "nothing differs, apart from what cannot be compared\n"
 	}
-	verdict := "both sides are equal"
-	for _, p := range r.Collections {
-		for _, field := range p.Rounded {
-			verdict += fmt.Sprintf(", except for the field %s of %s", field, p.Collection)
-		}
-	}
-	return r.table() + verdict + "\n"
+	return r.table()
 }
 
 // warningOfMany returns "" for a plan with few new collections. Each shard takes dozens of memory maps on each of its peers.
@@ -128,6 +131,13 @@ func (p collectionPlan) remarks() (remarks []string) {
 	if p.KnownByPeerID {
 		remarks = append(remarks, "WARNING: it was copied from another --target, and only a peer id says that this is the same source; "+
 			"a copy of that source's volumes looks the same, and --delete would then remove the points that only the other one has")
+	}
+	for _, field := range p.Rounded {
+		remark := "the field " + field + " cannot be compared, because the server rounds its numbers above 2^63-1 over gRPC"
+		if !p.mayRound {
+			remark += "; store them as text, or accept that with --allow-rounding"
+		}
+		remarks = append(remarks, remark)
 	}
 	if p.Doubt != "" {
 		remarks = append(remarks, p.Doubt)

@@ -22,7 +22,7 @@ func (s *idSum) add(id vector.ID) { *s += idSum(maphash.Comparable(idSeed, id)) 
 
 // verdict lists the ids of all sources once more before it calls both sides equal.
 func (m *migration) verdict(ctx context.Context) (migrationReport, error) {
-	if !m.report().Equal {
+	if !m.report().accepted {
 		return m.report(), nil
 	}
 	select {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"maps"
-	"slices"
 
 	"github.com/qdrant/go-client/qdrant"
 
@@ -23,8 +21,7 @@ type origin struct {
 	definition
 	// pageSize is the most points in a page.
 	pageSize int
-	// rounded has the fields in which gRPC may have rounded an integer.
-	rounded []string
+	rounding rounding
 }
 
 func openOrigin(ctx context.Context, s *settings, db *vector.DB, name, filter string) (o *origin, err error) {
@@ -104,7 +101,10 @@ func (o *origin) pages(ctx context.Context, at *cursor, options ...vector.Option
 			}
 			for i, one := range page.Documents {
 				page.Documents[i].shardKey = keys[at.Key]
-				o.noteRounding(one.Payload)
+				if err := o.rounding.check(o.s, one); err != nil {
+					yield(nil, err)
+					return
+				}
 			}
 			if page.Next == nil {
 				*at = cursor{Key: at.Key + 1}
@@ -131,25 +131,4 @@ func (o *origin) points(ctx context.Context) documents {
 			}
 		}
 	}
-}
-
-func (o *origin) noteRounding(payload map[string]any) {
-	for name, value := range payload {
-		if mayBeRounded(value) && !slices.Contains(o.rounded, name) {
-			o.rounded = append(o.rounded, name)
-			o.s.noteOnce("field %s has numbers above 2^63-1: the server rounds such integers over gRPC, so store them as text", name)
-		}
-	}
-}
-
-func mayBeRounded(value any) bool {
-	switch x := value.(type) {
-	case float64:
-		return x >= 1<<63 && x <= 1<<64
-	case []any:
-		return slices.ContainsFunc(x, mayBeRounded)
-	case map[string]any:
-		return slices.ContainsFunc(slices.Collect(maps.Values(x)), mayBeRounded)
-	}
-	return false
 }
