@@ -8,7 +8,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -55,7 +54,7 @@ func findHeader(head []byte, o Options) (csvHeader, error) {
 			break
 		}
 		if matrix, is := asMatrix(at, string(line)); is && search.width == 0 {
-			return matrix, nil
+			return matrix, checkFirstColumn(rest, matrix.delimiter)
 		}
 		if !bytes.HasPrefix(line, []byte("#")) || !hasMatrixNext(rest[length:]) {
 			search.consider(at, rest)
@@ -95,7 +94,7 @@ func (s *headerSearch) consider(at csvHeader, rest []byte) {
 		header.written = split.appendCells(nil, string(row))
 		header.names = namesOf(header.written)
 		found := len(slices.DeleteFunc(slices.Clone(s.wanted), func(name string) bool { return find(header.names, name) == "" }))
-		width := len(slices.DeleteFunc(slices.Clone(header.written), func(c rawCell) bool { return !c.isFilled() }))
+		width := widthOf(header.written)
 		// A title is narrower than the header. After a line that is as wide, one wanted name may just be a value.
 		followsTitles := width > s.widest[delimiter] || found > 1
 		s.widest[delimiter] = max(width, s.widest[delimiter])
@@ -106,6 +105,15 @@ func (s *headerSearch) consider(at csvHeader, rest []byte) {
 			s.width = width
 		}
 	}
+}
+
+// widthOf counts the filled cells of a line, and the empty ones that pandas writes above its index.
+func widthOf(cells []rawCell) int {
+	filled := len(slices.DeleteFunc(slices.Clone(cells), func(c rawCell) bool { return !c.isFilled() }))
+	if filled > 1 && slices.IndexFunc(cells, rawCell.isFilled)+filled == len(cells) {
+		return len(cells)
+	}
+	return filled
 }
 
 // beginsRowWithVector also looks behind the line, because a quoted cell before the vector can have line breaks.
@@ -120,34 +128,6 @@ func beginsRowWithVector(line, rest []byte) bool {
 }
 
 var vectorStart = regexp.MustCompile(`(^|[,;\t|])\s*"?[\[{(]\s*(np\.|-?\.?\d)`)
-
-// asMatrix recognizes the first line of a file that has only numbers and no header, as numpy.savetxt writes it. A line
-// that begins with an integer is the header of pandas, or has an id, and is left to the search for a header.
-func asMatrix(at csvHeader, line string) (csvHeader, bool) {
-	delimiter := strings.IndexAny(line, ",;\t| ")
-	if delimiter < 0 || !strings.ContainsAny(line[:delimiter], ".eE") {
-		return at, false
-	}
-	at.delimiter = line[delimiter]
-	for text := range strings.SplitSeq(line, string(at.delimiter)) {
-		if _, err := strconv.ParseFloat(strings.TrimSpace(text), 64); err != nil {
-			return at, false
-		}
-		at.names = append(at.names, strconv.Itoa(len(at.names)))
-	}
-	return at, true
-}
-
-// hasMatrixNext reports whether a matrix follows the comments at the start of some text.
-func hasMatrixNext(rest []byte) bool {
-	for line := range bytes.Lines(rest) {
-		if line[0] != '#' {
-			_, is := asMatrix(csvHeader{}, string(bytes.TrimSpace(line)))
-			return is
-		}
-	}
-	return false
-}
 
 func unnamedColumn(i int) string { return fmt.Sprint("column_", i+1) }
 

@@ -2,6 +2,7 @@ package vectorfile
 
 import (
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -44,26 +45,33 @@ var dimensionPrefix = regexp.MustCompile(`(?i)^(|v|e|d|dim|emb|embedding|vec|vec
 
 const manyDimensions = 16
 
-// guessDimensions returns the only group of columns that looks like a vector and is not named as payload, or nil.
-func (l *layout) guessDimensions(names []string) (found []string) {
-	candidates := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(l.options.Payload, name) })
-	for prefix, group := range dimensionColumns(candidates) {
-		if len(group) < manyDimensions && !dimensionPrefix.MatchString(prefix) {
-			continue
-		}
-		if found != nil {
-			return nil
-		}
-		found = group
-	}
-	return found
+// dimensionGroups returns the groups of columns that look like a vector and are not named as payload, by their prefix.
+func (l *layout) dimensionGroups(names []string) map[string][]string {
+	groups := dimensionColumns(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(l.options.Payload, name) }))
+	maps.DeleteFunc(groups, func(prefix string, group []string) bool {
+		return len(group) < manyDimensions && !dimensionPrefix.MatchString(prefix)
+	})
+	return groups
 }
 
-// isMatrix reports whether all columns are dimensions, apart from the index that pandas writes without a name.
+// hasNumbers reports whether some column of a group has a number in a record.
+func hasNumbers(record []field, group []string) bool {
+	return slices.ContainsFunc(record, func(f field) bool {
+		_, err := dimensionOf(f.value)
+		return err == nil && slices.Contains(group, f.name)
+	})
+}
+
+// isMatrix reports whether all columns are the dimensions of one vector, apart from the index that pandas writes without a
+// name.
 func (l *layout) isMatrix(names []string) bool {
-	others := len(names) - len(l.guessDimensions(names))
 	hasIndex := slices.Contains(names, unnamedColumn(0))
-	return len(names) > 1 && (others == 0 || others == 1 && hasIndex)
+	for _, group := range l.dimensionGroups(names) {
+		if others := len(names) - len(group); others == 0 || others == 1 && hasIndex {
+			return true
+		}
+	}
+	return false
 }
 
 func (l *layout) setDimensions(columns []string) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -162,7 +163,7 @@ func (l *layout) chooseVector(names []string) error {
 }
 
 // findVector looks for the vector of a table that has no column of the wanted name.
-func (l *layout) findVector(names []string) (err error) {
+func (l *layout) findVector(names []string) error {
 	if prefix, isPattern := strings.CutSuffix(l.options.VectorColumn, "*"); isPattern {
 		l.setDimensions(dimensionColumns(names)[prefix])
 		return nil
@@ -170,11 +171,7 @@ func (l *layout) findVector(names []string) (err error) {
 	if l.options.VectorColumn != "" {
 		return nil
 	}
-	l.vector, err = l.guessVector()
-	if l.vector == "" && err == nil {
-		l.setDimensions(l.guessDimensions(names))
-	}
-	return err
+	return l.guessVector(names)
 }
 
 // find returns a name as the file spells it, or "".
@@ -208,24 +205,38 @@ func (l *layout) firstRecord() ([]field, error) {
 	return append([]field{}, first...), nil
 }
 
-// guessVector returns the only column that has a list of numbers in the first row, or "".
-func (l *layout) guessVector() (string, error) {
+// guessVector takes the only candidate for the vector: a column that has a list of numbers in the first row, or a group of
+// columns with one for each dimension.
+func (l *layout) guessVector(names []string) error {
 	first, err := l.firstRecord()
-	var candidates []string
+	if err != nil {
+		return err
+	}
+	var lists []string
+	groups := l.dimensionGroups(names)
 	for _, f := range first {
 		if v, err := denseOf(f.value); err == nil && len(v) > 0 && !slices.Contains(l.options.Payload, f.name) {
-			candidates = append(candidates, f.name)
+			lists = append(lists, f.name)
 		}
 	}
-	slices.Sort(candidates)
-	switch len(candidates) {
-	case 0:
-		return "", err
-	case 1:
-		l.options.Note("taking the column %s as the vector", candidates[0])
-		return candidates[0], nil
+	if len(lists)+len(groups) > 1 {
+		maps.DeleteFunc(groups, func(_ string, group []string) bool { return !hasNumbers(first, group) })
 	}
-	return "", fmt.Errorf("each of the columns %s can be the vector; name one with --vector-column", strings.Join(candidates, ", "))
+	candidates := slices.Clone(lists)
+	for prefix := range groups {
+		candidates = append(candidates, "'"+prefix+"*'")
+	}
+	if slices.Sort(candidates); len(candidates) > 1 {
+		return fmt.Errorf("each of the columns %s can be the vector; name one with --vector-column", strings.Join(candidates, ", "))
+	}
+	if len(lists) == 1 {
+		l.vector = lists[0]
+		l.options.Note("taking the column %s as the vector", l.vector)
+	}
+	for _, group := range groups {
+		l.setDimensions(group)
+	}
+	return nil
 }
 
 func (l *layout) isPayload(name string) bool {
