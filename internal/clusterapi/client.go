@@ -208,9 +208,11 @@ func (c *Client) call(ctx context.Context, act, method, path string, request any
 		return nil, err
 	}
 	defer func() { _ = answer.Close() }()
-	body, err := io.ReadAll(io.LimitReader(answer, maxAnswer+1))
-	if err == nil && len(body) > maxAnswer {
-		err = ErrTooLarge
+	sharers, _ := ctx.Value(sharersKey{}).(int)
+	most := maxAnswer / max(1, sharers)
+	body, err := io.ReadAll(io.LimitReader(answer, int64(most)+1))
+	if err == nil && len(body) > most {
+		err = fmt.Errorf("%w, with more than %d MiB", ErrTooLarge, most>>20)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s at %s: reading the answer: %w", act, c.base, err)
@@ -223,7 +225,14 @@ func (c *Client) call(ctx context.Context, act, method, path string, request any
 const maxAnswer = 32 << 20
 
 // ErrTooLarge is the cause of the error for a larger answer.
-var ErrTooLarge = fmt.Errorf("it has more than %d MiB", maxAnswer>>20)
+var ErrTooLarge = errors.New("it is too large")
+
+type sharersKey struct{}
+
+// ShareMemory returns a context for so many requests at a time, whose answers together get the memory of one.
+func ShareMemory(ctx context.Context, requests int) context.Context {
+	return context.WithValue(ctx, sharersKey{}, requests)
+}
 
 // open sends one request and returns the body of the answer, which the caller closes, or an error with the server's
 // message.

@@ -69,7 +69,7 @@ type comparison struct {
 // A difference lasts if it stays the same while all writes that were under way are applied. Other fields and vectors of its
 // point may change meanwhile.
 func (s Shard) Compare(ctx context.Context, found func(Difference) error) ([]int64, error) {
-	c := &comparison{Shard: s, limit: firstPage, most: mostPage}
+	c := &comparison{Shard: s, limit: 1, most: mostPage}
 	counts, suspects, bytes, confirmed := make([]int64, len(s.Replicas)), slice{}, 0, time.Now()
 	err := c.each(ctx, func(points slice, last bool) error {
 		for id, versions := range points {

@@ -16,8 +16,10 @@ import (
 const (
 	// A page has about pageBytes, so that the memory and the cost of a request do not depend on the size of the points.
 	pageBytes = 2 << 20
-	firstPage = 64
 	mostPage  = 10_000
+	// The first page has one point, because a multivector can have megabytes. The next ones grow in steps, because the first
+	// points need not be typical.
+	pageGrowth = 8
 
 	requestTimeout = 2 * time.Minute
 	// attempts is how often a read is tried, a second apart: a comparison of hours must outlast a lost connection. A rate
@@ -68,6 +70,9 @@ func (c *comparison) readOnce(ctx context.Context, ask func(context.Context, int
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	if c.limit > 1 { // a single point cannot be read in parts
+		ctx = clusterapi.ShareMemory(ctx, len(c.Replicas))
+	}
 	answers := make([][]clusterapi.Point, len(c.Replicas))
 	var asking errgroup.Group
 	for i := range c.Replicas {
@@ -112,7 +117,7 @@ func (c *comparison) scroll(ctx context.Context, from *clusterapi.PointID) (poin
 		}
 		bytes += size(versions)
 	}
-	c.limit = max(1, min(c.most, pageBytes/max(1, bytes/max(1, len(points)))))
+	c.limit = max(1, min(c.most, pageGrowth*c.limit, pageBytes/max(1, bytes/max(1, len(points)))))
 	return points, next, err
 }
 
