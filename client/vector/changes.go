@@ -20,6 +20,7 @@ import (
 type Changes[T any] struct {
 	collection *Collection[T]
 	changes    []func(context.Context) (prepared, error)
+	upserts    bool // are among them
 }
 
 // prepared is what changes send, with the ids that they write to.
@@ -93,6 +94,7 @@ func (b *Changes[T]) upsert(mode qdrant.UpdateMode, documents []T) *Changes[T] {
 	if err := b.collection.db.supports(mode); err != nil {
 		return b.add(nil, nil, err)
 	}
+	b.upserts = true
 	return b.write(documents, b.collection.appendDocument, func(_ context.Context, batch *codec.Batch) ([]*qdrant.PointsUpdateOperation, error) {
 		return b.collection.upserts(batch, Filter{}, mode), nil
 	})
@@ -176,7 +178,10 @@ func (b *Changes[T]) ClearPayload(which Selection) *Changes[T] {
 
 // UpdateVectors replaces vectors of existing documents.
 func (b *Changes[T]) UpdateVectors(documents ...T) *Changes[T] {
-	return b.write(documents, (*codec.Codec[T]).AppendVectors, b.collection.vectorUpdates)
+	locate := !b.upserts // which put their documents under all shard keys, after any look
+	return b.write(documents, (*codec.Codec[T]).AppendVectors, func(ctx context.Context, batch *codec.Batch) ([]*qdrant.PointsUpdateOperation, error) {
+		return b.collection.vectorUpdates(ctx, batch, locate)
+	})
 }
 
 // DeleteVectors deletes named vectors of the selected documents.

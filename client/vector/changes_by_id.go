@@ -101,8 +101,9 @@ func (c *Collection[T]) findIDs(ctx context.Context, ids []ID, filter Filter) (m
 func (c *Collection[T]) hasSeveralKeys() bool { return len(c.shards.GetShardKeys()) > 1 }
 
 // vectorUpdates returns the operations that replace the vectors of a batch. They have no filter that could stand for their
-// ids, so each of several shard keys gets only the ids that it has. Ids that none has come last, for the server to refuse.
-func (c *Collection[T]) vectorUpdates(ctx context.Context, batch *codec.Batch) ([]*qdrant.PointsUpdateOperation, error) {
+// ids, so with locate, each of several shard keys gets only the ids that it has. Ids that none has come last, for the
+// server to refuse.
+func (c *Collection[T]) vectorUpdates(ctx context.Context, batch *codec.Batch, locate bool) ([]*qdrant.PointsUpdateOperation, error) {
 	var operations []*qdrant.PointsUpdateOperation
 	add := func(shards *qdrant.ShardKeySelector, wanted func(ID) bool) {
 		update := &qdrant.PointsUpdateOperation_UpdateVectors{ShardKeySelector: shards, UpdateFilter: c.within(Filter{}).proto()}
@@ -116,7 +117,7 @@ func (c *Collection[T]) vectorUpdates(ctx context.Context, batch *codec.Batch) (
 		}
 	}
 	located := map[ID]bool{}
-	if c.hasSeveralKeys() {
+	if locate && c.hasSeveralKeys() {
 		for _, key := range c.shards.GetShardKeys() {
 			one := *c
 			one.shards = &qdrant.ShardKeySelector{ShardKeys: []*qdrant.ShardKey{key}}

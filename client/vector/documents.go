@@ -415,7 +415,7 @@ func (c *Collection[T]) UpdateVectors(ctx context.Context, documents ...T) error
 		return err
 	}
 	return c.sendAll(ctx, batches, "updating the vectors of %d documents of collection %s", func(batch *codec.Batch) error {
-		operations, err := c.vectorUpdates(ctx, batch)
+		operations, err := c.vectorUpdates(ctx, batch, true)
 		for _, operation := range operations {
 			update := operation.GetUpdateVectors()
 			_, err = c.db.Raw().UpdateVectors(ctx, &qdrant.UpdatePointVectors{

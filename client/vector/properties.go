@@ -22,6 +22,7 @@ type properties[T any] struct {
 	ids       int             // the maximum in the filter of a scroll
 	// customSharding: the application has created the shards, for its shard keys.
 	customSharding bool
+	shards         uint32        // of the collection, or of each shard key
 	ef             uint64        // the maximum of a search; 0 means no limit
 	timeout        time.Duration // the maximum that a read may request; 0 means no limit
 	page           uint32        // the maximum of a scroll; 0 means no limit
@@ -35,7 +36,7 @@ const mostIDs = 10_000
 
 func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T] {
 	p := &properties[T]{sizes: sizesOf(info), documents: batchLimit(info), vectors: vectorconfig.Dense(info), tuning: c.tuningOf(info), read: time.Now()}
-	p.ids = mostIDs
+	p.ids, p.shards = mostIDs, info.GetConfig().GetParams().GetShardNumber()
 	p.codec = c.codec.Sized(p.sizes)
 	p.customSharding = info.GetConfig().GetParams().GetShardingMethod() == qdrant.ShardingMethod_Custom
 	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {

@@ -106,11 +106,12 @@ func prefetchStages(r *qdrant.QueryPoints) []stage {
 		filter = both(filter, &qdrant.Filter{MustNot: []*qdrant.Condition{qdrant.NewHasID(examples...)}})
 	}
 	stages := make([]stage, len(r.GetPrefetch()))
+	r.Prefetch = slices.Clone(r.GetPrefetch()) // Raw may have set a list that other searches use
 	for i, p := range r.GetPrefetch() {
 		search := besides(r)
 		search.Query, search.Prefetch, search.Using, search.LookupFrom = p.Query, p.Prefetch, p.Using, p.LookupFrom
 		search.Filter, search.Params, search.ScoreThreshold, search.Limit = both(filter, p.GetFilter()), p.Params, p.ScoreThreshold, p.Limit
-		stages[i] = stage{search, func(hits []*qdrant.ScoredPoint) { r.Prefetch[i] = prefetchOf(hits, r.GetQuery()) }}
+		stages[i] = stage{search, func(hits []*qdrant.ScoredPoint) { r.Prefetch[i] = prefetchOf(hits, p.GetFilter(), r.GetQuery()) }}
 	}
 	return stages
 }
@@ -163,9 +164,10 @@ func examplesOf(collection string, part queryPart) (ids []*qdrant.PointId) {
 	return ids
 }
 
-// prefetchOf returns a prefetch that finds the hits again, with as much of their scores and order as a query uses.
-func prefetchOf(hits []*qdrant.ScoredPoint, user *qdrant.Query) *qdrant.PrefetchQuery {
-	found := &qdrant.PrefetchQuery{Filter: among(hits), Limit: new(uint64(max(1, len(hits))))}
+// prefetchOf returns a prefetch that finds the hits again, with as much of their scores and order as a query uses. It keeps
+// the filter, because an id can exist under several shard keys, and a point can change meanwhile.
+func prefetchOf(hits []*qdrant.ScoredPoint, filter *qdrant.Filter, user *qdrant.Query) *qdrant.PrefetchQuery {
+	found := &qdrant.PrefetchQuery{Filter: both(filter, among(hits)), Limit: new(uint64(max(1, len(hits))))}
 	if len(hits) == 0 || !fused(user) && user.GetFormula() == nil {
 		return found
 	}
@@ -210,12 +212,17 @@ func among(hits []*qdrant.ScoredPoint) *qdrant.Filter {
 	return &qdrant.Filter{Must: []*qdrant.Condition{qdrant.NewHasID(ids...)}}
 }
 
-// both matches what two filters match. Each may be nil.
+// both matches what two filters match. Each may be nil. The conditions of the first stay at the top, where strict mode looks
+// for the tenant.
 func both(a, b *qdrant.Filter) *qdrant.Filter {
 	if a == nil || b == nil {
 		return cmp.Or(a, b)
 	}
-	return &qdrant.Filter{Must: []*qdrant.Condition{qdrant.NewFilterAsCondition(a), qdrant.NewFilterAsCondition(b)}}
+	must := b.GetMust()
+	if len(b.GetShould())+len(b.GetMustNot()) > 0 || b.GetMinShould() != nil {
+		must = []*qdrant.Condition{qdrant.NewFilterAsCondition(b)}
+	}
+	return &qdrant.Filter{Must: slices.Concat(a.GetMust(), must), Should: a.GetShould(), MustNot: a.GetMustNot(), MinShould: a.GetMinShould()}
 }
 
 func limitOf(limit *uint64) uint64 {
@@ -225,22 +232,13 @@ func limitOf(limit *uint64) uint64 {
 	return *limit
 }
 
-// runGroupStages is runStages for a search in groups, for which the server multiplies every limit by the size of a group.
-func (c *Collection[T]) runGroupStages(ctx context.Context, r *qdrant.QueryPoints, size uint64) error {
-	diverse := r.GetQuery().GetNearestWithMmr()
-	if diverse == nil && !slices.ContainsFunc(r.GetPrefetch(), needsAllShards) {
+// checkGroups refuses a search in groups that needs the hits of several shards. No stage can serve it, because the server
+// repeats its prefetches until the groups are full.
+func (c *Collection[T]) checkGroups(r *qdrant.QueryPoints) error {
+	server := c.server.Load()
+	oneShard := server.shards == 1 && (!server.customSharding || len(r.GetShardKeySelector().GetShardKeys()) == 1)
+	if oneShard || r.GetQuery().GetNearestWithMmr() == nil && !slices.ContainsFunc(r.GetPrefetch(), needsAllShards) {
 		return nil
 	}
-	groups := r.Limit
-	defer func() { r.Limit = groups }()
-	r.Limit = new(limitOf(groups) * size)
-	multiplyLimits(r.GetPrefetch(), size)
-	return c.runStages(ctx, []*qdrant.QueryPoints{r})
-}
-
-func multiplyLimits(prefetch []*qdrant.PrefetchQuery, factor uint64) {
-	for _, p := range prefetch {
-		p.Limit = new(limitOf(p.Limit) * factor)
-		multiplyLimits(p.GetPrefetch(), factor)
-	}
+	return invalidf("groups of Diverse, or of a Fuse inside Fetch, are right only on one shard: group the hits of Search yourself")
 }

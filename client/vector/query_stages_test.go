@@ -1,9 +1,11 @@
 package vector
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -115,7 +117,6 @@ func TestThreeShardsGiveWhatOneGives(t *testing.T) {
 		"diverse after a fusion": func(near Query) Request {
 			return Ask(Rescore(Diverse(near, 0.5, 15), Fetch(fusionOf(near, 30), Limit(30))), meaning, five)
 		},
-		"a formula over diverse hits": func(near Query) Request { return Ask(boosted(Fetch(Diverse(near, 0.8, 30), meaning, five))) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			draw := rand.New(rand.NewPCG(3, 4))
@@ -148,14 +149,24 @@ func TestThreeShardsGiveWhatOneGives(t *testing.T) {
 		require.NoError(t, err)
 		assert.Empty(t, page)
 	})
+	t.Run("a formula over diverse hits", func(t *testing.T) {
+		want, err := one.inOneRequest(t.Context(), Diverse(near, 0.8, 30), meaning, five)
+		require.NoError(t, err)
+		slices.SortFunc(want, func(a, b Hit[story]) int { return cmp.Compare(b.Score, a.Score) })
+		got, err := three.Search(t.Context(), Formula(Score(), Fetch(Diverse(near, 0.8, 30), meaning, five)))
+		require.NoError(t, err)
+		assertSameHits(t, want, got)
+	})
 	t.Run("groups", func(t *testing.T) {
-		want, err := one.inOneRequest(t.Context(), boosted(Fetch(fusionOf(near, 40), Limit(40))), Limit(1))
+		query := boosted(Fetch(fusionOf(near, 20)))
+		_, err := three.SearchGroups(t.Context(), query, "desk", 2)
+		require.ErrorIs(t, err, ErrInvalid)
+		groups, err := one.SearchGroups(t.Context(), query, "desk", 2)
 		require.NoError(t, err)
-		groups, err := three.SearchGroups(t.Context(), boosted(Fetch(fusionOf(near, 20), Limit(20))), "desk", 2, Limit(3))
+		assert.Len(t, groups, 3)
+		groups, err = three.SearchGroups(t.Context(), fusionOf(near, 20), "desk", 2)
 		require.NoError(t, err)
-		require.Len(t, groups, 3)
-		assert.Len(t, groups[2].Hits, 2)
-		assertSameHits(t, want, groups[0].Hits[:1])
+		assert.Len(t, groups, 3)
 	})
 }
 

@@ -104,11 +104,11 @@ func (c *Collection[T]) SearchGroups(ctx context.Context, query Query, field str
 		return nil, fmt.Errorf("%s: %w", act, err)
 	}
 	search, err := c.search(ctx, query, options, inGroups)
+	if err == nil {
+		err = c.checkGroups(search)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", act, err)
-	}
-	if err := c.runGroupStages(ctx, search, uint64(max(1, size))); err != nil {
-		return nil, wrap(act, err)
 	}
 	request, err := groupRequest(search, field, size, options...)
 	if err != nil {
