@@ -21,7 +21,7 @@ func (o *verifyOptions) checkOwnVectors(ctx context.Context, s *settings, c *vec
 	}
 	var missed []vector.ID
 	for _, point := range sample {
-		is, err := o.isMissed(ctx, c, point.Document)
+		is, err := o.isMissed(ctx, c, info, point.Document)
 		if err != nil {
 			return finding{}, err
 		}
@@ -39,7 +39,7 @@ func (o *verifyOptions) checkOwnVectors(ctx context.Context, s *settings, c *vec
 }
 
 // isMissed reports whether only the exact search finds a point by its own vector.
-func (o *verifyOptions) isMissed(ctx context.Context, c *vector.Collection[document], point document) (bool, error) {
+func (o *verifyOptions) isMissed(ctx context.Context, c *vector.Collection[document], info vector.Info, point document) (bool, error) {
 	var query vector.Query
 	switch v := point.Vectors[o.searches.Vector].(type) {
 	case []float32:
@@ -47,17 +47,18 @@ func (o *verifyOptions) isMissed(ctx context.Context, c *vector.Collection[docum
 	case [][]float32:
 		query = vector.NearestMulti(v)
 	}
-	options := []vector.Option{vector.Using(o.searches.Vector), o.searches.Filter, vector.Limit(o.searches.Limit), vector.WithoutPayload(), vector.WithoutVectors()}
+	options := []vector.Option{vector.Using(o.searches.Vector), o.searches.Filter, vector.WithoutPayload(), vector.WithoutVectors()}
 	isPoint := func(hit vector.Hit[document]) bool { return hit.ID == point.ID }
-	hits, err := c.Search(ctx, query, options...)
+	hits, err := c.Search(ctx, query, append(options, vector.Limit(o.searches.Limit))...)
 	if errors.Is(err, vector.ErrInvalid) {
 		return false, nil // its vector is not finite, which another check reports
 	}
 	if err != nil || slices.ContainsFunc(hits, isPoint) {
 		return false, err
 	}
-	hits, err = c.Search(ctx, query, append(options, vector.Exact())...)
+	// A point that ties with the first hit beyond the limit is found by chance.
+	depth := strictmode.Within(o.searches.Limit+1, strictmode.Of(info.Raw).GetMaxQueryLimit())
+	hits, err = c.Search(ctx, query, append(options, vector.Exact(), vector.Limit(depth))...)
 	at := slices.IndexFunc(hits, isPoint)
-	// A point that ties with the last hit is found by chance.
-	return at >= 0 && (len(hits) < o.searches.Limit || hits[at].Score != hits[len(hits)-1].Score), err
+	return at >= 0 && (len(hits) < depth || hits[at].Score != hits[depth-1].Score), err
 }

@@ -20,6 +20,8 @@ func (o *verifyOptions) checkScores(ctx context.Context, c *vector.Collection[do
 	options, detail := []vector.Option{vector.Limit(limit), vector.WithoutPayload(), vector.WithoutVectors()}, "finite in a search that is not exact"
 	if o.recall > 0 && !strictmode.RefusesExact(info.Raw) {
 		options, detail = append(options, vector.Exact()), "finite for all points"
+	} else {
+		options = append(options, o.searches.Filter) // without which there may be no graph
 	}
 	dense := vectorconfig.Dense(info.Raw)
 	for _, name := range slices.Sorted(maps.Keys(dense)) {
