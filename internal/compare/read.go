@@ -39,7 +39,10 @@ func (c *comparison) read(ctx context.Context, ask func(ctx context.Context, rep
 		switch {
 		case err == nil:
 			return points, nil
-		case c.limit > 1 && (errors.Is(err, clusterapi.ErrTooLarge) || answered && exceedsLimit(answer)):
+		case c.limit > 1 && errors.Is(err, clusterapi.ErrTooLarge):
+			c.limit /= 2
+			continue
+		case c.limit > 1 && answered && exceedsLimit(answer):
 			c.limit /= 2
 			c.most = c.limit
 			continue
