@@ -31,7 +31,7 @@ func (r *release) requireNoLossInAPartition() {
 	s.a.filter(refused.towards(s.b, s.c)...)
 	s.alone = s.write("docs", weak, 40, s.a)
 	s.awaitFence()
-	assert.Zero(r.t, len(s.heal()), "lost writes")
+	assert.Empty(r.t, s.heal(), "lost writes")
 	assert.Positive(r.t, s.alone.Stop().StreamWrites.Failed, "the peer that was cut off has refused writes")
 }
 

@@ -55,7 +55,8 @@ func TestAnErasureIsNotFinalWhileASnapshotHasItsPoints(t *testing.T) {
 	assert.Len(t, deletions.FindAllString(out, -1), len(kept), out)
 	for path, server := range kept {
 		assert.Contains(t, out, server.URL+path)
-		assert.True(t, strings.Contains(server.Call(t, "GET", path, ""), secret), "%s is still there, with the text", path)
+		hasText := strings.Contains(server.Call(t, "GET", path, ""), secret) // a failed assert.Contains would print the archive
+		assert.True(t, hasText, "%s is still there, with the text", path)
 	}
 
 	d.run(t, 1, "", erase...) // although no point matches any more
