@@ -63,6 +63,24 @@ func (s *server) tried() []string {
 	return tried
 }
 
+func TestARefusalOfGRPCLeadsToTheNextKey(t *testing.T) {
+	t.Parallel()
+	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("api-key") != "alternative" {
+			w.Header().Set("Grpc-Status", "16")
+		}
+	}))
+	defer peer.Close()
+	ring := Fixed("key")
+	ring.keys = append(ring.keys, "alternative")
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, peer.URL, strings.NewReader("a message"))
+	require.NoError(t, err)
+	response, err := ring.Transport(peer.Client().Transport).RoundTrip(request)
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	assert.Empty(t, response.Header.Get("Grpc-Status"))
+}
+
 // secret is a directory with the files of a Secret.
 type secret struct {
 	dir string

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
 // header is the name of the server's header for a key.
@@ -15,7 +16,7 @@ const header = "Api-Key"
 // refusalSize is how much of the body of a refusal is kept. The server's are one line.
 const refusalSize = 16 << 10
 
-// Transport returns a transport that adds a key to each request. If the server refuses it with 401 or 403, the
+// Transport returns a transport that adds a key to each request. If the server refuses it, over REST or gRPC, the
 // request is sent again with the next key. Any request can be repeated, because a refused one has changed nothing.
 func (r *Ring) Transport(over http.RoundTripper) http.RoundTripper {
 	return &transport{ring: r, over: over}
@@ -48,7 +49,7 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !clusterapi.RefusesKey(response.StatusCode) {
+		if !clusterapi.RefusesKey(response.StatusCode) && !grpcwire.RefusesKey(response) {
 			if len(refused) > 0 {
 				t.ring.accept(host, key)
 			}

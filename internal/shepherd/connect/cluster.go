@@ -18,6 +18,7 @@ import (
 
 const (
 	restPort    = "6333"
+	grpcPort    = "6334"
 	p2pPort     = "6335"
 	watchPort   = "6337"
 	metricsPort = "6338"
@@ -47,10 +48,13 @@ type Cluster struct {
 	Config
 	// HTTP adds an API key to each request, Anonymous does not.
 	HTTP, Anonymous *http.Client
+	// ownGRPC reaches the gRPC API of the own pod.
+	ownGRPC http.RoundTripper
 }
 
 // New returns a connection. It sends no request, and does not read the API keys yet.
 func New(c Config) (*Cluster, error) {
+	ownGRPC := &transport{caFile: c.CAFile, dial: throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), grpcPort)), http2: true}
 	transport := &transport{caFile: c.CAFile, dial: c.Dial, keepAlive: c.KeepAlive}
 	if c.OwnPod != "" {
 		transport.dial = throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), restPort))
@@ -62,6 +66,7 @@ func New(c Config) (*Cluster, error) {
 		Config:    c,
 		HTTP:      &http.Client{Timeout: requestTimeout, Transport: c.Keys.Transport(transport)},
 		Anonymous: &http.Client{Timeout: requestTimeout, Transport: transport},
+		ownGRPC:   c.Keys.Transport(ownGRPC),
 	}, nil
 }
 

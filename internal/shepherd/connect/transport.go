@@ -43,6 +43,7 @@ type transport struct {
 	caFile    string
 	dial      dialer
 	keepAlive bool
+	http2     bool
 
 	mu      sync.Mutex
 	changed time.Time
@@ -95,6 +96,9 @@ func (t *transport) loadLocked() error {
 	}
 	before := t.current
 	t.current = newTransport(roots, t.dial)
+	if t.http2 {
+		t.current.Protocols = onlyHTTP2()
+	}
 	if t.keepAlive {
 		t.current.DisableKeepAlives, t.current.MaxIdleConnsPerHost, t.current.IdleConnTimeout = false, 16, 10*time.Second
 	}
@@ -102,6 +106,13 @@ func (t *transport) loadLocked() error {
 		before.CloseIdleConnections()
 	}
 	return nil
+}
+
+func onlyHTTP2() *http.Protocols {
+	protocols := &http.Protocols{}
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	return protocols
 }
 
 func newTransport(roots *x509.CertPool, dial dialer) *http.Transport {

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
 // skip is the last remedy of a refusal. nginx reads the header, and keeps such a request away from this process.
@@ -39,7 +40,7 @@ func refusedKey(err error) error {
 
 func (r refusal) write(w http.ResponseWriter, to *http.Request) {
 	if isGRPC(to) {
-		w.Header().Set("Content-Type", grpcType)
+		w.Header().Set("Content-Type", grpcwire.ContentType)
 		w.Header().Set("Grpc-Status", grpcCodes[r.status])
 		w.Header().Set("Grpc-Message", url.PathEscape(r.message))
 		return

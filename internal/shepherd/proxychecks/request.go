@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
 // kind is the check that a request needs.
@@ -106,17 +108,17 @@ func parseGRPC(r *http.Request, body []byte) (request, error) {
 	if !known {
 		return request{}, fmt.Errorf("there is no check for %s", r.URL.Path)
 	}
-	fields, err := decodeFrame(body)
+	fields, err := grpcwire.DecodeFrame(body)
 	if err != nil {
 		return request{}, err
 	}
 	asked := request{kind: method.kind, wait: defaultWait}
 	for _, f := range fields {
-		switch f.number {
+		switch f.Number {
 		case collectionField:
-			asked.collection = string(f.bytes)
+			asked.collection = string(f.Bytes)
 		case method.timeout:
-			asked.wait = waitOf(f.integer)
+			asked.wait = waitOf(f.Integer)
 		case strictModeField, metadataField:
 		default:
 			if asked.kind == harmless {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
 // requireAbsent refuses the recovery of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
@@ -75,17 +76,17 @@ func shardsOverGRPC(ctx context.Context, to *connection, collection string) (has
 		return shards{}, err
 	}
 	for _, f := range view {
-		if f.number == shardCountField {
-			has.all = int(f.integer) //nolint:gosec // the ids of shards have 32 bits
+		if f.Number == shardCountField {
+			has.all = int(f.Integer) //nolint:gosec // the ids of shards have 32 bits
 		}
-		if f.number != localShardsField {
+		if f.Number != localShardsField {
 			continue
 		}
-		replica, err := decode(f.bytes)
+		replica, err := grpcwire.Decode(f.Bytes)
 		if err != nil {
 			return shards{}, err
 		}
-		if !slices.ContainsFunc(replica, func(f field) bool { return f.number == stateField && f.integer != 0 }) {
+		if !slices.ContainsFunc(replica, func(f grpcwire.Field) bool { return f.Number == stateField && f.Integer != 0 }) {
 			has.active++
 		}
 	}

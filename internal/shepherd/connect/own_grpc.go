@@ -1,0 +1,71 @@
+package connect
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"strconv"
+
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
+)
+
+// This file has the sidecar's reads that make its server ask other peers. They must not go over REST. A connection between two peers
+// belongs to the runtime that has opened it, and those of REST end as soon as the server begins to stop. The writes that gRPC still has
+// in flight would then fail on healthy replicas, and the server would acknowledge the next ones alone.
+
+type field = grpcwire.Field
+
+func (c *Cluster) callOwn(ctx context.Context, method string, request ...field) ([]field, error) {
+	return grpcwire.Call(ctx, c.ownGRPC, c.Scheme+"://"+net.JoinHostPort(c.Host(c.OwnPod), grpcPort), method, grpcwire.Encode(request...))
+}
+
+const collectionField = 1
+
+// ReadTwoReplicas is that of clusterapi.Client, for the server of the own pod.
+func (c *Cluster) ReadTwoReplicas(ctx context.Context, collection string, shardKeys []json.RawMessage) error {
+	const idsField, payloadField, consistencyField, selectorField = 2, 4, 6, 7
+	const numField, enableField, factorField, keysField = 1, 1, 2, 1
+	request := []field{
+		{Number: collectionField, Bytes: []byte(collection)},
+		{Number: idsField, Bytes: grpcwire.Encode(field{Number: numField})},
+		{Number: payloadField, Bytes: grpcwire.Encode(field{Number: enableField})},
+		{Number: consistencyField, Bytes: grpcwire.Encode(field{Number: factorField, Integer: 2})},
+	}
+	var keys []field
+	for _, text := range shardKeys {
+		key, err := shardKey(text)
+		if err != nil {
+			return fmt.Errorf("reading two replicas of collection %s: the shard key %s: %w", collection, text, err)
+		}
+		keys = append(keys, field{Number: keysField, Bytes: grpcwire.Encode(key)})
+	}
+	if len(keys) > 0 {
+		request = append(request, field{Number: selectorField, Bytes: grpcwire.Encode(keys...)})
+	}
+	_, err := c.callOwn(ctx, "/qdrant.Points/Get", request...)
+	return err
+}
+
+func shardKey(text json.RawMessage) (field, error) {
+	const keywordField, numberField = 1, 2
+	if number, err := strconv.ParseUint(string(text), 10, 64); err == nil {
+		return field{Number: numberField, Integer: number}, nil
+	}
+	var keyword string
+	err := json.Unmarshal(text, &keyword)
+	return field{Number: keywordField, Bytes: []byte(keyword)}, err
+}
+
+// QueuedUpdates asks the server of the own pod for the sum of the update queues of one replica of each shard.
+func (c *Cluster) QueuedUpdates(ctx context.Context, collection string) (uint64, error) {
+	const resultField, queueField, lengthField = 1, 12, 1
+	fields, err := c.callOwn(ctx, "/qdrant.Collections/Get", field{Number: collectionField, Bytes: []byte(collection)})
+	if err == nil {
+		fields, err = grpcwire.Decode(grpcwire.Get(fields, resultField).Bytes)
+	}
+	if err == nil {
+		fields, err = grpcwire.Decode(grpcwire.Get(fields, queueField).Bytes)
+	}
+	return grpcwire.Get(fields, lengthField).Integer, err
+}
