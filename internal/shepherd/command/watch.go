@@ -68,6 +68,7 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	c := o.config
 	c.Names, c.Kubernetes, c.Permit = o.names(), client, client.Permit()
 	c.Client, c.Domain, c.Dial, c.Log = peers.Client, peers.Domain, s.Dial, s.log
+	c.ReadTwoReplicas = peers.ReadTwoReplicas
 	c.MaxWait, c.Grace, c.PermitFor, c.APIWait = explicit(c.MaxWait), explicit(c.Grace), explicit(c.PermitFor), explicit(c.APIWait)
 	c.Certificates.Authorities, c.Certificates.Host, c.Certificates.Dial = peers.CAFile, peers.Host(c.Pod), s.Dial
 	c.Certificates.Ports = []int{6333, 6334}

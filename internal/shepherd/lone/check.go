@@ -123,7 +123,7 @@ func (w *Watch) read(ctx context.Context, collection string, listed clusterapi.C
 		}
 		selected = keysWorthReading(listed, keys)
 	}
-	return w.options.Server().ReadTwoReplicas(ctx, collection, selected)
+	return w.options.ReadTwoReplicas(ctx, collection, selected)
 }
 
 // ordinals returns those of the pods of some peers. Beside a peer that is no pod of the StatefulSet, nothing is fenced.

@@ -44,7 +44,6 @@ type Server interface {
 	WriteConsistencyFactors(ctx context.Context) (map[string]int, error)
 	CollectionCluster(ctx context.Context, name string) (clusterapi.CollectionCluster, error)
 	ShardKeys(ctx context.Context, collection string) (map[clusterapi.ShardID]json.RawMessage, error)
-	ReadTwoReplicas(ctx context.Context, collection string, shardKeys []json.RawMessage) error
 }
 
 // Fence is that of the server; *fence.Fence implements it.
@@ -59,8 +58,10 @@ type Fence interface {
 type Options struct {
 	Names  kube.Names
 	Server func() Server
-	Fence  Fence
-	Record *Record
+	// ReadTwoReplicas makes the read that the server refuses while it is alone.
+	ReadTwoReplicas func(ctx context.Context, collection string, shardKeys []json.RawMessage) error
+	Fence           Fence
+	Record          *Record
 	// Survives is called when the server begins to acknowledge writes as the last one that runs.
 	Survives func()
 	// Shared is a directory that outlives a restart of the sidecar.

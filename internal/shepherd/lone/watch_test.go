@@ -152,7 +152,7 @@ func (p *pod) logFailure(t *testing.T, lines int) {
 func (p *pod) startSidecar(t *testing.T, shared string) (end func()) {
 	log := slog.New(slog.DiscardHandler)
 	p.watch = New(Options{
-		Names: kube.Names{StatefulSet: "q"}, Server: func() Server { return p }, Fence: p, Survives: func() { p.survivals.Add(1) },
+		Names: kube.Names{StatefulSet: "q"}, Server: func() Server { return p }, ReadTwoReplicas: p.ReadTwoReplicas, Fence: p, Survives: func() { p.survivals.Add(1) },
 		Record: OpenRecord(t.TempDir(), nil, 0, log), Shared: shared, ServerLog: filepath.Join(shared, LogFile), Log: log,
 	})
 	ctx, cancel := context.WithCancel(t.Context())

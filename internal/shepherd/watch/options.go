@@ -5,6 +5,7 @@ package watch
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 	"time"
@@ -47,9 +48,11 @@ type Options struct {
 	// ServerVersion is that of the pod's image; it is empty if unknown.
 	ServerVersion string
 	// Client returns a client for the REST API of a pod, including the sidecar's own.
-	Client     func(pod string) *clusterapi.Client
-	Kubernetes Kubernetes
-	Permit     Permit
+	Client func(pod string) *clusterapi.Client
+	// ReadTwoReplicas is that of lone.Options.
+	ReadTwoReplicas func(ctx context.Context, collection string, shardKeys []json.RawMessage) error
+	Kubernetes      Kubernetes
+	Permit          Permit
 	// TransferLeadership asks the own server to hand over before a stop; with nil, the other peers elect a leader after it.
 	TransferLeadership func(ctx context.Context, leader, successor clusterapi.PeerID) error
 	// Shared is the directory that start, the server and watch share.

@@ -166,7 +166,7 @@ func newWatcher(options Options) (*watcher, error) {
 	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
 	server := func() lone.Server { return o.Client(o.Pod) }
 	w.lone = lone.New(lone.Options{
-		Names: o.Names, Server: server, Fence: w.fence, Record: w.record, Survives: w.forgetUncleanStarts,
+		Names: o.Names, Server: server, ReadTwoReplicas: o.ReadTwoReplicas, Fence: w.fence, Record: w.record, Survives: w.forgetUncleanStarts,
 		Shared: o.Shared, ServerLog: filepath.Join(o.ServerFiles, lone.LogFile), Log: o.Log,
 	})
 	if o.Certificates.Chain != "" {
