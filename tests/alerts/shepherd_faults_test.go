@@ -68,6 +68,7 @@ var shepherdFaults = map[string]fault{
 	"failing-transfers":            {happen: failingTransfers},
 	"a-transfer-that-hangs":        {alerts: `{ShepherdTransferStuck: {threshold: 5}}`, happen: hangingTransfer},
 	"a-peer-without-a-report":      {happen: noReport},
+	"nobody-recovers":              {happen: nobodyRecovers},
 	"a-lost-volume":                {happen: lostVolume},
 	"a-peer-without-a-pod":         {happen: peerWithoutPod},
 	"an-only-copy-leaves":          {happen: onlyCopyLeaves},
@@ -312,6 +313,14 @@ func failingTransfers(t *testing.T, r *release) {
 func hangingTransfer(t *testing.T, r *release) {
 	m := r.managed(t, 3, qdranttest.Options{TransferSteps: 1000})
 	r.fires(t, func() { m.Cluster.SetReplicationFactor("words", 3) }, "ShepherdTransferStuck")
+}
+
+func nobodyRecovers(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{NoHealing: true})
+	r.fires(t, func() {
+		m.Cluster.Place("words", 0, 0, 1)
+		m.Cluster.SetState("words", 0, 1, "Dead")
+	}, "ShepherdReplicasNotRecovered")
 }
 
 // noReport has a peer that does not report its shards to a tend that has just started.

@@ -240,6 +240,21 @@ groups:
             If the shard has no Active replica, keep the volume, and get the collection back with shepherd restore.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasNotLoaded.md
 
+      - alert: ShepherdReplicasNotRecovered
+        expr: max by (namespace, job, collection) (shepherd_replicas_unrecovered{job="shepherd"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Nobody recovers the Dead replicas of collection {{ $labels.collection }}
+          description: >-
+            For 2 minutes, {{ $value }} replicas of {{ $labels.collection }} have been Dead without a transfer, although
+            their peers run and their shards have an Active replica.
+          runbook: >-
+            /shepherd status names the pods. The log of their container shepherd-watch has the reason. A restart of
+            the pod begins the recovery again.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasNotRecovered.md
+
       - alert: ShepherdReplicasUnknown
         expr: max by (namespace, job, collection) (shepherd_replicas{job="shepherd", state="Unknown"}) > 0
         for: 30m

@@ -17,7 +17,7 @@ import (
 // metrics has facts that Qdrant does not export, and the work of tend.
 type metrics struct {
 	peers, replicas, missing, transferAge, blocked, silent, forced *prometheus.GaugeVec
-	fenced, lone, cancelled, unavailable                           *prometheus.GaugeVec
+	fenced, lone, cancelled, unavailable, unrecovered              *prometheus.GaugeVec
 	withoutPod, transfers, observed, paused, unsupported, minimum  prometheus.Gauge
 	moves, drains, rebalances, failures                            *prometheus.CounterVec
 	points, bytes, eventsLost                                      prometheus.Counter
@@ -41,6 +41,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		replicas:    gauges("replicas", "Replicas by state; if peers disagree, by the least healthy state that a peer reports.", "collection", "state"),
 		missing:     gauges("replicas_missing", "Replicas that a collection lacks to reach its replication factor or the number of peers.", "collection"),
 		unavailable: gauges("shards_unavailable", "Shards of a collection without an Active replica on a peer that answers.", "collection"),
+		unrecovered: gauges("replicas_unrecovered", "Dead replicas that could be recovered, in a collection without a transfer.", "collection"),
 		withoutPod:  gauge("peers_without_pod", "Members of the cluster without a pod."),
 		transfers:   gauge("transfers", "Shard transfers in progress."),
 		transferAge: gauges("transfer_age_seconds", "How long a transfer has been seen.", "collection", "shard", "from", "to"),
@@ -63,7 +64,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		minimum:     gauge("replicas_desired_minimum", "The number of replicas below which the guard refuses to scale down."),
 	}
 	for _, c := range []prometheus.Collector{
-		m.peers, m.replicas, m.missing, m.unavailable, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
+		m.peers, m.replicas, m.missing, m.unavailable, m.unrecovered, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
 		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.lone, m.cancelled, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
 	} {
 		if err := r.Register(c); err != nil {
@@ -179,6 +180,7 @@ func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[trans
 	m.replicas.Reset()
 	m.missing.Reset()
 	m.unavailable.Reset()
+	m.unrecovered.Reset()
 	m.transferAge.Reset()
 	transfers := 0
 	for _, c := range p.Collections {
@@ -198,6 +200,7 @@ func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[trans
 			}
 		}
 		m.missing.WithLabelValues(c.Name).Set(float64(missing))
+		m.unrecovered.WithLabelValues(c.Name).Set(float64(p.Unrecovered(c)))
 	}
 	m.transfers.Set(float64(transfers))
 }

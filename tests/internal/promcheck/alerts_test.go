@@ -415,6 +415,13 @@ var alertCases = map[string]struct {
 			tend("shepherd_replicas", `, collection="docs", state="Dummy"`, "1x3 stale"),
 		},
 	},
+	"ShepherdReplicasNotRecovered": {
+		fires: []string{tend("shepherd_replicas_unrecovered", `, collection="docs"`, "1x90")},
+		silent: []string{
+			tend("shepherd_replicas_unrecovered", `, collection="docs"`, "0x90"),
+			tend("shepherd_replicas_unrecovered", `, collection="docs"`, "3x1 0x88"),
+		},
+	},
 	"ShepherdReplicasUnknown": {
 		fires: []string{tend("shepherd_replicas", `, collection="docs", state="Unknown"`, "1x90")},
 		silent: []string{

@@ -1524,6 +1524,21 @@ spec:
         for: 5m
         labels:
           severity: critical
+      - alert: ShepherdReplicasNotRecovered
+        annotations:
+          description: For 2 minutes, {{ $value }} replicas of {{ $labels.collection }}
+            have been Dead without a transfer, although their peers run and their shards
+            have an Active replica.
+          runbook: /shepherd status names the pods. The log of their container shepherd-watch
+            has the reason. A restart of the pod begins the recovery again.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdReplicasNotRecovered.md
+          summary: Nobody recovers the Dead replicas of collection {{ $labels.collection
+            }}
+        expr: max by (namespace, job, collection) (shepherd_replicas_unrecovered{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 2m
+        labels:
+          severity: warning
       - alert: ShepherdReplicasUnknown
         annotations:
           description: For 30 minutes, {{ $value }} replicas of {{ $labels.collection
