@@ -434,8 +434,11 @@ nodeFailure:
   # proxy on a dead node. The price is a recovery after each silence of four seconds. A change restarts the pods.
   enabled: false
 
-# -- What shepherd does about a peer that lost its data. Needs shepherd.
+# -- What shepherd does about a peer that missed writes or lost its data. Needs shepherd.
 recovery:
+  # -- The sidecar starts the recoveries of its pod's Dead replicas in place of the server, so that a pod that returns
+  # stalls no writes (docs/operations/recovery.md). A change restarts the pods.
+  bySidecar: false
   # -- Replace a peer whose volume is gone, if each of its shards is Active on another peer. Shepherd drops its replicas
   # and removes the peer. The pod then joins as a new peer and receives replicas again.
   # If false, the pod waits and reports what to do. A shard whose only replica was on the lost volume always waits for
@@ -550,12 +553,14 @@ performance:
   # @default: the server's 60
   # @min: 1
   searchTimeoutSec: null
-  # -- Maximum number of concurrent automatic shard transfers to a peer, in each collection.
+  # -- Maximum number of concurrent automatic shard transfers to a peer, in each collection. Refused with
+  # `recovery.bySidecar`.
   # @type: integer|null
   # @default: the server's 1
   # @min: 1
   incomingShardTransfersLimit: null
-  # -- Maximum number of concurrent automatic shard transfers from a peer, in each collection.
+  # -- Maximum number of concurrent automatic shard transfers from a peer, in each collection. It has no effect with
+  # `recovery.bySidecar`.
   # @type: integer|null
   # @default: the server's 1
   # @min: 1

@@ -21,6 +21,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/recovery"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -190,6 +191,22 @@ func TestALogThatDoesNotContinue(t *testing.T) {
 		assert.Equal(t, first.Started, f.list(t)[1].RecoveryPoint())
 		f.requireRestores(t, s, "words")
 	})
+}
+
+func TestALogContinuesAcrossAPad(t *testing.T) {
+	t.Parallel()
+	f, s := withLog(t, startStore(t), startServers(t, 1, qdrantprocess.Options{}))
+	s.CreateTuned(t, 1)
+	write := func(n string) {
+		s.Call(t, "PUT", "/collections/tuned/points?wait=true", `{"points": [{"id": `+n+`, "vector": {"dense": [1, 1, 1]}, "payload": {"n": `+n+`}}]}`)
+	}
+	write("1")
+	f.works(t, "backup", s.flag)
+	write("2")
+	require.NoError(t, recovery.Pad(t.Context(), clusterapi.New(s.Servers[0].URL(), apiKey), "tuned", nil, 32<<20))
+	write("3")
+	f.works(t, "backup", s.flag)
+	f.requireRestores(t, s, "tuned")
 }
 
 func TestARefusedWriteIsNotReplayed(t *testing.T) {

@@ -60,7 +60,9 @@ func (r *release) newPod(ordinal int) *pod {
 	p.reboot()
 	// A file system of its own can be filled, and the scenes do not depend on the machine's disk.
 	require.NoError(r.t, os.Mkdir(p.path("storage"), 0o750))
-	require.NoError(r.t, syscall.Mount("volume", p.path("storage"), "tmpfs", 0, "size=8g"))
+	if !r.disk {
+		require.NoError(r.t, syscall.Mount("volume", p.path("storage"), "tmpfs", 0, "size=8g"))
+	}
 	r.t.Cleanup(func() {
 		p.killAll()
 		_ = syscall.Unmount(p.path("storage"), syscall.MNT_DETACH)
@@ -186,6 +188,7 @@ func (p *pod) startServer() {
 	container := p.release.podSpec().Containers[0]
 	env := []string{
 		"RUN_MODE=production", "QDRANT__TELEMETRY_DISABLED=true", "QDRANT__SERVICE__API_KEY=" + apiKey, "QDRANT__CLUSTER__PEER_ID=" + p.id.String(),
+		"LD_PRELOAD=" + p.release.preload,
 	}
 	args := []string{"bash", "config/start.sh"}
 	if p.release.plain {
@@ -216,6 +219,10 @@ func (p *pod) awaitReady() {
 
 // delete ends the pod as the kubelet does.
 func (p *pod) delete() {
+	if p.release.plain {
+		require.NoError(p.t, p.server.Stop(time.Minute))
+		return
+	}
 	p.reportDeleted(true)
 	ctx, cancel := context.WithTimeout(p.t.Context(), poll.Within)
 	defer cancel()

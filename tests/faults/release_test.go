@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -57,6 +59,8 @@ type setup struct {
 	production bool
 	// plain runs Qdrant with its own settings, and without shepherd.
 	plain bool
+	// disk keeps the volumes on the machine's disk, and makes each flush take at least a millisecond.
+	disk bool
 	// withoutTend leaves its start to the test.
 	withoutTend bool
 	// essential runs with -short too.
@@ -69,6 +73,7 @@ type release struct {
 	objects      chart.Objects
 	network      *network
 	certificates string
+	preload      string
 	http         *http.Client
 	shepherd     *shepherdtest.Release
 	api          string
@@ -98,7 +103,12 @@ func startRelease(t testing.TB, s setup) *release {
 		ids = append(ids, peerID(ordinal))
 	}
 	r.shepherd = shepherdtest.OfPeers(ids)
+	r.shepherd.Env["SHEPHERD_API_KEY"] = apiKey
+	r.shepherd.Env["SHEPHERD_CA_FILE"] = r.certificates + "/ca.crt"
 	r.api = r.serveAPI()
+	if s.disk {
+		r.preload = compileSlowFlush(t)
+	}
 	for ordinal := range ids {
 		require.NoError(t, r.kube().AnnotateClaim(t.Context(), ordinal, map[string]*string{protocol.AnnotationPeer: nil}))
 		r.pods = append(r.pods, r.newPod(ordinal))
@@ -111,6 +121,16 @@ func startRelease(t testing.TB, s setup) *release {
 		r.startTend()
 	}
 	return r
+}
+
+func compileSlowFlush(t testing.TB) (library string) {
+	t.Helper()
+	if _, err := exec.LookPath("cc"); err != nil {
+		t.Skip("SKIP: this needs a C compiler; install gcc")
+	}
+	library = filepath.Join(t.TempDir(), "slow_flush.so")
+	run(t, "", "cc", "-shared", "-fPIC", "-o", library, "testdata/slow_flush.c")
+	return library
 }
 
 func (r *release) scheme() string {
@@ -157,8 +177,6 @@ func (r *release) startTend() {
 	for _, variable := range slices.DeleteFunc(variables, func(v corev1.EnvVar) bool { return !slices.Contains(tendSettings, v.Name) }) {
 		r.shepherd.Env[variable.Name] = variable.Value
 	}
-	r.shepherd.Env["SHEPHERD_API_KEY"] = apiKey
-	r.shepherd.Env["SHEPHERD_CA_FILE"] = r.certificates + "/ca.crt"
 	var running sync.WaitGroup
 	r.t.Cleanup(running.Wait)
 	running.Go(func() {

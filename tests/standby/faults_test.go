@@ -21,6 +21,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/recovery"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -66,6 +67,7 @@ func TestFaultsOfTheSource(t *testing.T) {
 		require.NoError(t, p.from.AwaitActive(ctx, "c", 2))
 		assert.NotEqual(t, source.Name, p.source(t, "c").Name)
 	})
+	scene("padded", func() { require.NoError(t, recovery.Pad(ctx, p.from.api, "c", nil, 32<<20)) })
 	scene("moved", func() { p.from.move(t, p.source(t, "c")) })
 	scene("overwritten by its sibling", func() {
 		source := p.source(t, "c")
