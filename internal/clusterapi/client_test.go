@@ -249,7 +249,7 @@ func TestAnAnswerThatDoesNotEnd(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	_, err := clusterapi.New(server.URL, "").Cluster(t.Context())
-	require.ErrorContains(t, err, "reading the answer: it has more than 32 MiB")
+	require.ErrorContains(t, err, "reading the answer: it is too large, with more than 32 MiB")
 }
 
 func TestReplicaStates(t *testing.T) {

@@ -61,7 +61,8 @@ func idleShare(b *testing.B, meanwhile func()) float64 {
 		for i, column := range strings.Fields(string(text))[1 : 1+columns] {
 			ticks, err := strconv.ParseFloat(column, 64)
 			require.NoError(b, err)
-			if all += ticks; i == idleColumn || i == waitColumn {
+			all += ticks
+			if i == idleColumn || i == waitColumn {
 				idle += ticks
 			}
 		}

@@ -74,15 +74,20 @@ func (c *copying) check(s *settings, from, to string) error {
 	case c.onlyMissing && (c.to.update || c.to.overwrite):
 		return commandline.Usage("--only-missing changes no stored point: remove --update and --overwrite")
 	}
-	if !s.flags.Changed("exact") {
-		c.exact = c.onlyMissing
-	} else if !c.exact {
-		c.rounding.allowed = true
-	}
+	c.settleExactness(s.flags.Changed("exact"))
 	if err := c.otherCluster.check(s.flags); err != nil {
 		return err
 	}
 	return c.embedding.checkWriting(s.flags)
+}
+
+// settleExactness gives --exact its default. Who turns it off accepts rounded numbers too.
+func (c *copying) settleExactness(given bool) {
+	if !given {
+		c.exact = c.onlyMissing
+	} else if !c.exact {
+		c.rounding.allowed = true
+	}
 }
 
 func (c *copying) run(ctx context.Context, s *settings, args []string) (err error) {

@@ -50,7 +50,8 @@ type collectionPlan struct {
 func (p collectionPlan) differs() bool { return p.Missing+p.Changed+p.Surplus > 0 || len(p.Lacks) > 0 }
 
 func (p collectionPlan) unproven() bool {
-	return !p.Compared || p.Doubt != "" || p.differs() || len(p.Rounded) > 0 && !p.mayRound
+	rounds := len(p.Rounded) > 0 && !p.mayRound
+	return !p.Compared || p.Doubt != "" || p.differs() || rounds
 }
 
 func reportOf(plans []collectionPlan, leftovers ...string) migrationReport {

@@ -120,16 +120,17 @@ func (o *verifyOptions) verify(ctx context.Context, s *settings, db *vector.DB, 
 		return v, err
 	}
 	hasDense := len(vectorconfig.Dense(info.Raw)) > 0
+	samples := !o.allowDegenerate && hasDense
 	measures := o.recall > 0 && points.Value > 1 && hasDense
 	for _, check := range []struct {
 		applies bool
 		run     func() (finding, error)
 	}{
-		{!o.allowDegenerate && hasDense, func() (finding, error) { return o.checkScores(ctx, c, info) }},
+		{samples, func() (finding, error) { return o.checkScores(ctx, c, info) }},
 		{measures, func() (finding, error) { return o.checkRecall(ctx, s, db, name, info) }},
 		{measures, func() (finding, error) { return o.checkOwnVectors(ctx, s, c, info) }},
 		{o.queries != "", func() (finding, error) { return o.checkHits(ctx, s, c, info, expectations) }},
-		{!o.allowDegenerate && hasDense, func() (finding, error) { return o.checkSample(ctx, c, info) }},
+		{samples, func() (finding, error) { return o.checkSample(ctx, c, info) }},
 	} {
 		if !check.applies {
 			continue

@@ -226,7 +226,8 @@ func (l *layout) guessVector(names []string) error {
 	for prefix := range groups {
 		candidates = append(candidates, "'"+prefix+"*'")
 	}
-	if slices.Sort(candidates); len(candidates) > 1 {
+	slices.Sort(candidates)
+	if len(candidates) > 1 {
 		return fmt.Errorf("each of the columns %s can be the vector; name one with --vector-column", strings.Join(candidates, ", "))
 	}
 	if len(lists) == 1 {

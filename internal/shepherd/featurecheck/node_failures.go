@@ -2,7 +2,6 @@ package featurecheck
 
 import (
 	"archive/tar"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,7 +37,10 @@ func (s *scratch) tryRefusal(ctx context.Context) error {
 	if answer, is := errors.AsType[*clusterapi.Error](err); is {
 		return fmt.Errorf("it refuses in other words: %s", answer.Message)
 	}
-	return cmp.Or(err, errors.New("it reads from a shard without an Active replica"))
+	if err != nil {
+		return err
+	}
+	return errors.New("it reads from a shard without an Active replica")
 }
 
 // tryClocks takes the file from a snapshot, because only the sidecars see the volumes.

@@ -72,7 +72,8 @@ func (f faults) drops(from, to int, ip, port string) bool {
 	dead := slices.Contains(f.dead, from) || slices.Contains(f.dead, to)
 	cut := slices.Contains(f.cut, from) && slices.Contains(f.cut, to)
 	blocked := port == sidecarPort && slices.Contains(f.sidecarPortBlocked, to)
-	return dead || cut || slices.Contains(f.deaf, to) || blocked || ip != f.ip(to)
+	unreachable := slices.Contains(f.deaf, to) || ip != f.ip(to)
+	return dead || cut || blocked || unreachable
 }
 
 func (r *release) dial(ctx context.Context, from int, address string) (net.Conn, error) {

@@ -143,7 +143,8 @@ func doubtful(self clusterapi.PeerID, replicas []clusterapi.Replica, compared []
 func (r *recoverer) lookBeforePad(ctx context.Context, peers *peers, collection string, reached []clusterapi.Replica) (padFacts, error) {
 	shards, involved := map[clusterapi.ShardID]bool{}, map[clusterapi.PeerID]bool{peers.cluster.PeerID: true}
 	for _, replica := range reached {
-		if shards[replica.Shard] = true; replica.State != clusterapi.Dead {
+		shards[replica.Shard] = true
+		if replica.State != clusterapi.Dead {
 			involved[replica.Peer] = true
 		}
 	}

@@ -107,7 +107,8 @@ func TestWhenAPadIsForbidden(t *testing.T) {
 		"a few small segments":    {func(f *padFacts) { f.segmentBytes = 8 << 20 }, "out of the WAL"},
 	} {
 		facts := padFacts{versions: []string{"1.19.0"}, shards: 3, segmentBytes: 32 << 20, retained: 1, maxRequest: 32 << 20}
-		if c.change(&facts); c.reason == "" {
+		c.change(&facts)
+		if c.reason == "" {
 			assert.NoError(t, facts.forbid(), name)
 		} else {
 			assert.ErrorContains(t, facts.forbid(), c.reason, name)

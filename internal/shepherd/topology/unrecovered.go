@@ -15,7 +15,8 @@ func (p ClusterState) Unrecovered(c Collection) (replicas int) {
 	for _, s := range c.Shards {
 		for _, r := range s.Replicas {
 			m, _ := p.Member(r.Peer)
-			if r.State == clusterapi.Dead && m.Reported && !m.RecoveryMode && m.Quota.Full() == "" && p.WholeWithout(s) {
+			takesData := m.Reported && !m.RecoveryMode && m.Quota.Full() == ""
+			if r.State == clusterapi.Dead && takesData && p.WholeWithout(s) {
 				replicas++
 			}
 		}
