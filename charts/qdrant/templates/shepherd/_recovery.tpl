@@ -4,7 +4,9 @@ What recovery.bySidecar turns on.
 
 {{/* The method of the automatic transfers, if the values choose one. */}}
 {{- define "qdrant.transferMethod" -}}
-{{- $method := dig "storage" "shard_transfer_method" "" (.Values.config | default dict) | default "" -}}
+{{- $method := "" -}}
+{{- $storage := get (.Values.config | default dict) "storage" -}}
+{{- if kindIs "map" $storage }}{{ $method = $storage.shard_transfer_method | default "" }}{{ end -}}
 {{- range .Values.extraEnv -}}
 {{- if eq (.name | toString | upper) "QDRANT__STORAGE__SHARD_TRANSFER_METHOD" }}{{ $method = .value | default "unknown" }}{{ end -}}
 {{- end -}}
