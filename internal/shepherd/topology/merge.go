@@ -55,10 +55,13 @@ type mergedCollection struct {
 	Collection
 	factor  int // the first that was reported
 	factors bool
-	uuid    string // the first that was reported
-	uuids   bool
-	known   map[clusterapi.PeerID]bool
-	shards  map[clusterapi.ShardID]*mergedShard
+	// consistency and consistencies are the same for the write consistency factor.
+	consistency   int
+	consistencies bool
+	uuid          string // the first that was reported
+	uuids         bool
+	known         map[clusterapi.PeerID]bool
+	shards        map[clusterapi.ShardID]*mergedShard
 }
 
 // mergedShard has, of each replica and transfer, in how many reports it is. A report without it differs from the
@@ -159,7 +162,7 @@ func (m *merged) add(v View) {
 		c := m.byName[said.Name]
 		if c == nil {
 			c = &mergedCollection{
-				Collection: Collection{Name: said.Name}, factor: said.ReplicationFactor,
+				Collection: Collection{Name: said.Name}, factor: said.ReplicationFactor, consistency: said.WriteConsistencyFactor,
 				known: map[clusterapi.PeerID]bool{}, shards: make(map[clusterapi.ShardID]*mergedShard, len(said.Shards)),
 			}
 			m.byName[said.Name] = c
@@ -171,6 +174,7 @@ func (m *merged) add(v View) {
 func (c *mergedCollection) add(by clusterapi.PeerID, said *clusterapi.CollectionState) {
 	c.known[by] = true
 	c.factors = c.factors || said.ReplicationFactor != c.factor
+	c.consistencies = c.consistencies || said.WriteConsistencyFactor != c.consistency
 	c.uuid = cmp.Or(c.uuid, said.UUID)
 	c.uuids = c.uuids || said.UUID != "" && said.UUID != c.uuid // older servers do not report it
 	c.ReplicationFactor = max(c.ReplicationFactor, said.ReplicationFactor)
@@ -248,6 +252,9 @@ func (c *mergedCollection) merge(reporters []reporter) (Collection, []string) {
 		if !c.known[by.peer] {
 			doubts = append(doubts, fmt.Sprintf("collection %s is unknown to peer %s (%s)", c.Name, by.peer, by.pod))
 		}
+	}
+	if c.consistencies {
+		doubts = append(doubts, fmt.Sprintf("answering peers name different write consistency factors of collection %s", c.Name))
 	}
 	if c.factors {
 		doubts = append(doubts, fmt.Sprintf("answering peers name different replication factors of collection %s", c.Name))
