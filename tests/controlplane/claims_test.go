@@ -74,12 +74,13 @@ storageClass: {create: true, name: another-class}
 // TestClaimsOutliveTheirPods: scaling down, to nothing and up again leaves each pod the claims that it had.
 func TestClaimsOutliveTheirPods(t *testing.T) {
 	t.Parallel()
+	const twoReplicas = "collection: {replicationFactor: 2}"
 	s := fixedCount
-	d := s.start(t)
+	d := s.start(t, twoReplicas)
 	before := d.lasting(t)
 	require.Len(t, before, 6)
 	for _, replicas := range []int32{2, 0, 3} {
-		require.NoError(t, d.upgrade(t, s.with(t, fmt.Sprintf("replicas: %d", replicas))))
+		require.NoError(t, d.upgrade(t, s.with(t, twoReplicas, fmt.Sprintf("replicas: %d", replicas))))
 		d.awaitReady(t, replicas)
 		assert.Equal(t, before, d.lasting(t), "with %d pods", replicas)
 	}
