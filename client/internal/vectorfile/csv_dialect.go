@@ -56,7 +56,7 @@ func findHeader(head []byte, o Options) (csvHeader, error) {
 		if matrix, is := asMatrix(at, string(line)); is && search.width == 0 {
 			return matrix, checkFirstColumn(rest, matrix.delimiter)
 		}
-		if !bytes.HasPrefix(line, []byte("#")) || !hasMatrixNext(rest[length:]) {
+		if !isComment(line) || !hasMatrixNext(rest[length:]) {
 			search.consider(at, rest)
 		}
 		at.offset += length

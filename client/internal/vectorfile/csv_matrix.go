@@ -3,6 +3,7 @@ package vectorfile
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,10 +43,17 @@ func checkFirstColumn(head []byte, delimiter byte) error {
 		"add a first line with the names of the columns, such as id,0,1,2 or 0,1,2,3")
 }
 
+// spreadsheetError is a cell such as #N/A or #DIV/0!. Its row must not pass for a comment, or all later rows would get other IDs.
+var spreadsheetError = regexp.MustCompile(`^#(N/A|[A-Z/0]+[!?])([,;\t|]|$)`)
+
+func isComment(line []byte) bool {
+	return bytes.HasPrefix(line, []byte("#")) && !spreadsheetError.Match(line)
+}
+
 // hasMatrixNext reports whether a matrix follows the comments at the start of some text.
 func hasMatrixNext(rest []byte) bool {
 	for line := range bytes.Lines(rest) {
-		if line[0] != '#' {
+		if !isComment(line) {
 			matrix, is := asMatrix(csvHeader{}, string(bytes.TrimSpace(line)))
 			return is && checkFirstColumn(rest, matrix.delimiter) == nil
 		}

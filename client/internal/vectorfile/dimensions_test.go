@@ -21,6 +21,7 @@ func TestAColumnForEachDimension(t *testing.T) {
 		"pandas with a label":       {text: ",label,emb_0,emb_1,emb_2\n7,a,0,0.5,0.25\n8,b,0.75,0,-1.5\n", options: Options{Number: true}, want: usual},
 		"a first number of 0":       {text: "0\t0.5\t0.25\n0.75\t0\t-1.5\n", want: usual},
 		"after a comment":           {text: "# made by numpy\n0 0.5 0.25\n0.75 0 -1.5\n", want: usual},
+		"an error is no comment":    {text: "#DIV/0!,0.5,0.25\n0.75,0,-1.5\n", refusal: "#DIV/0!"},
 		"a first row of integers":   {text: "0,0,1\n0.5,1,2\n", want: [][]float32{{0, 0, 1}, {0.5, 1, 2}}},
 		"labels without a header":   {text: "0,0.5\n0,1.5\n", refusal: "its first column has only integers"},
 		"a header in another order": {text: "2,0,1\n0.25,0,0.5\n-1.5,0.75,0\n", want: usual},
