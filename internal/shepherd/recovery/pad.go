@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
@@ -160,7 +160,8 @@ func (r *recoverer) lookBeforePad(ctx context.Context, peers *peers, collection 
 	err := r.Server.EachConfig(ctx, func(name string, config clusterapi.Object) {
 		if name == collection {
 			wal := config.Child("wal_config")
-			facts.standby, facts.segmentBytes, facts.retained = marks.IsFollowed(config), integer(wal["wal_capacity_mb"])<<20, integer(wal["wal_retain_closed"])
+			facts.standby = marks.IsFollowed(config)
+			facts.segmentBytes, facts.retained = collectionconfig.Number(wal["wal_capacity_mb"])<<20, collectionconfig.Number(wal["wal_retain_closed"])
 		}
 	})
 	if err != nil {
@@ -168,10 +169,4 @@ func (r *recoverer) lookBeforePad(ctx context.Context, peers *peers, collection 
 	}
 	facts.queue, err = r.QueuedUpdates(ctx, collection)
 	return facts, err
-}
-
-// integer returns 0 for a setting that is missing.
-func integer(setting any) int {
-	n, _ := strconv.Atoi(fmt.Sprint(setting))
-	return n
 }
