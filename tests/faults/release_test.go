@@ -224,13 +224,17 @@ func (r *release) create(name string, shards, replicas, factor int) {
 
 // write starts a client that sends so many writes a second to some pods in turn, and never repeats one.
 func (r *release) write(collection, query string, rate float64, to ...*pod) *ledger.Ledger {
+	return r.startLedger(ledger.Config{Collection: collection, StreamWrites: rate, Settle: time.Second, Range: uint64(to[0].ordinal)}, query, to...)
+}
+
+// startLedger sends the stream of a ledger to some pods over REST.
+func (r *release) startLedger(config ledger.Config, query string, to ...*pod) *ledger.Ledger {
 	client := ledger.REST{APIKey: apiKey, Client: r.http, Query: query}
 	for _, p := range to {
 		client.URLs = append(client.URLs, p.URL())
 	}
-	l, err := ledger.Start(r.t.Context(), ledger.Config{
-		Stream: client, Collection: collection, StreamWrites: rate, StreamSearches: 1, Settle: time.Second, Range: uint64(to[0].ordinal),
-	})
+	config.Stream, config.APIKey, config.StreamSearches = client, apiKey, 1
+	l, err := ledger.Start(r.t.Context(), config)
 	require.NoError(r.t, err)
 	r.t.Cleanup(func() { l.Stop() })
 	return l

@@ -38,20 +38,8 @@ func (r *release) createWithLog(name string, dimensions int) {
 	r.awaitActive(0)
 }
 
-func (r *release) startLedger(config ledger.Config, to ...*pod) *ledger.Ledger {
-	client := ledger.REST{APIKey: apiKey, Client: r.http}
-	for _, p := range to {
-		client.URLs = append(client.URLs, p.URL())
-	}
-	config.Stream, config.APIKey, config.StreamSearches = client, apiKey, 1
-	l, err := ledger.Start(r.t.Context(), config)
-	require.NoError(r.t, err)
-	r.t.Cleanup(func() { l.Stop() })
-	return l
-}
-
 func (r *release) upsertSteadily(collection string, dimensions int, rate float64, to ...*pod) *ledger.Ledger {
-	return r.startLedger(ledger.Config{Collection: collection, Dim: dimensions, StreamWrites: rate, UpsertsOnly: true}, to...)
+	return r.startLedger(ledger.Config{Collection: collection, Dim: dimensions, StreamWrites: rate, UpsertsOnly: true}, "", to...)
 }
 
 // judgeSettled requires that all replicas equal the ledger, once the servers have worked off the requests whose clients have left.
@@ -89,7 +77,7 @@ func TestAReturnWithALargeBacklogStallsNoWrite(t *testing.T) {
 	writer := r.startLedger(ledger.Config{
 		Collection: "docs", StreamWrites: 20, Writers: 1, Readers: 1,
 		Targets: []string{others[0].ip + ":6334", others[1].ip + ":6334"}, BlockTargets: []string{"http://" + others[0].ip + ":6333"},
-	}, others...)
+	}, "", others...)
 	r.awaitWrites(writer)
 	away.delete()
 	// Nearly the 10,000 operations of a last batch, in each shard.
