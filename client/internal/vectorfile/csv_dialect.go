@@ -92,7 +92,7 @@ func (s *headerSearch) consider(at csvHeader, rest []byte) {
 		}
 		header := csvHeader{delimiter: delimiter, offset: at.offset + length, lines: at.lines + 1 + lineBreaks(string(row)), titles: at.titles}
 		header.written = split.appendCells(nil, string(row))
-		header.names = namesOf(header.written)
+		header.names = respellDimensions(namesOf(header.written))
 		found := len(slices.DeleteFunc(slices.Clone(s.wanted), func(name string) bool { return find(header.names, name) == "" }))
 		width := widthOf(header.written)
 		// A title is narrower than the header. After a line that is as wide, one wanted name may just be a value.
@@ -110,8 +110,8 @@ func (s *headerSearch) consider(at csvHeader, rest []byte) {
 // widthOf counts the filled cells of a line, and the empty ones that pandas writes above its index.
 func widthOf(cells []rawCell) int {
 	filled := len(slices.DeleteFunc(slices.Clone(cells), func(c rawCell) bool { return !c.isFilled() }))
-	if filled > 1 && slices.IndexFunc(cells, rawCell.isFilled)+filled == len(cells) {
-		return len(cells)
+	if first := slices.IndexFunc(cells, rawCell.isFilled); filled > 1 && !slices.ContainsFunc(cells[first+filled:], rawCell.isFilled) {
+		return first + filled
 	}
 	return filled
 }

@@ -3,6 +3,7 @@ package vectorfile
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,8 +18,8 @@ func asMatrix(at csvHeader, line string) (csvHeader, bool) {
 	}
 	at.delimiter = line[delimiter]
 	var numbers []float64
-	for text := range strings.SplitSeq(line, string(at.delimiter)) {
-		number, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	for text := range strings.SplitSeq(strings.TrimRight(line, string(at.delimiter)), string(at.delimiter)) {
+		number, err := numberInCell(text)
 		if err != nil {
 			return at, false
 		}
@@ -29,13 +30,37 @@ func asMatrix(at csvHeader, line string) (csvHeader, bool) {
 	return at, hasFraction(line) || len(slices.Compact(numbers)) < len(at.names)
 }
 
+func numberInCell(text string) (float64, error) {
+	return strconv.ParseFloat(strings.Trim(text, ` "`), 64)
+}
+
+// linesOf takes any line ending, and leaves out empty lines.
+func linesOf(text []byte) iter.Seq[[]byte] {
+	return bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+// respellDimensions undoes what a spreadsheet's format of numbers makes of the header of pandas, such as 1.00E+00.
+func respellDimensions(names []string) []string {
+	plain := []string{unnamedColumn(0)}
+	if names[0] != plain[0] {
+		return names
+	}
+	for i, name := range names[1:] {
+		if number, err := numberInCell(name); err != nil || number != float64(i) {
+			return names
+		}
+		plain = append(plain, strconv.Itoa(i))
+	}
+	return plain
+}
+
 func hasFraction(numbers string) bool { return strings.ContainsAny(numbers, ".eE") }
 
 // checkFirstColumn refuses a matrix whose first column may be ids or labels, which would become a dimension.
 func checkFirstColumn(head []byte, delimiter byte) error {
-	for line := range bytes.Lines(head) {
+	for line := range linesOf(head) {
 		first, _, _ := strings.Cut(string(line), string(delimiter))
-		if _, err := strconv.ParseFloat(first, 64); err == nil && hasFraction(first) {
+		if _, err := numberInCell(first); err == nil && hasFraction(first) {
 			return nil
 		}
 	}
@@ -52,7 +77,7 @@ func isComment(line []byte) bool {
 
 // hasMatrixNext reports whether a matrix follows the comments at the start of some text.
 func hasMatrixNext(rest []byte) bool {
-	for line := range bytes.Lines(rest) {
+	for line := range linesOf(rest) {
 		if !isComment(line) {
 			matrix, is := asMatrix(csvHeader{}, string(bytes.TrimSpace(line)))
 			return is && checkFirstColumn(rest, matrix.delimiter) == nil

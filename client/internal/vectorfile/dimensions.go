@@ -63,11 +63,11 @@ func hasNumbers(record []field, group []string) bool {
 }
 
 // isMatrix reports whether all columns are the dimensions of one vector, apart from the index that pandas writes without a
-// name.
+// name, and from what follows a delimiter at the end of each line.
 func (l *layout) isMatrix(names []string) bool {
-	hasIndex := slices.Contains(names, unnamedColumn(0))
+	nameless := []string{unnamedColumn(0), unnamedColumn(len(names) - 1)}
 	for _, group := range l.dimensionGroups(names) {
-		if others := len(names) - len(group); others == 0 || others == 1 && hasIndex {
+		if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(nameless, name) && !slices.Contains(group, name) }) {
 			return true
 		}
 	}
