@@ -8,6 +8,10 @@ import (
 	"slices"
 
 	"github.com/qdrant/go-client/qdrant"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // Two kinds of queries need the hits of all shards, and the server does not collect those. Each shard computes a fusion
@@ -111,7 +115,10 @@ func prefetchStages(r *qdrant.QueryPoints) []stage {
 		search := besides(r)
 		search.Query, search.Prefetch, search.Using, search.LookupFrom = p.Query, p.Prefetch, p.Using, p.LookupFrom
 		search.Filter, search.Params, search.ScoreThreshold, search.Limit = both(filter, p.GetFilter()), p.Params, p.ScoreThreshold, p.Limit
-		stages[i] = stage{search, func(hits []*qdrant.ScoredPoint) { r.Prefetch[i] = prefetchOf(hits, p.GetFilter(), r.GetQuery()) }}
+		stages[i] = stage{search, func(hits []*qdrant.ScoredPoint) {
+			r.Prefetch[i] = prefetchOf(hits, p.GetFilter(), r.GetQuery())
+			inlineScores(r)
+		}}
 	}
 	return stages
 }
@@ -178,6 +185,29 @@ func prefetchOf(hits []*qdrant.ScoredPoint, filter *qdrant.Filter, user *qdrant.
 	}
 	return &qdrant.PrefetchQuery{
 		Prefetch: []*qdrant.PrefetchQuery{found}, Query: qdrant.NewQueryFormula(&qdrant.Formula{Expression: scoresOf(hits)}), Limit: found.Limit,
+	}
+}
+
+// inlineScores spares the server the scoring of the only prefetch of a formula, which takes a tenth of the search. The formula gets
+// the expression of that prefetch in the place of its one use of the score.
+func inlineScores(r *qdrant.QueryPoints) {
+	scores := r.GetPrefetch()[0].GetQuery().GetFormula()
+	if len(r.GetPrefetch()) > 1 || scores == nil || r.GetQuery().GetFormula() == nil {
+		return
+	}
+	query := proto.CloneOf(r.GetQuery()) // other searches may use it
+	var uses []*qdrant.Expression
+	_ = protorange.Range(query.ProtoReflect(), func(at protopath.Values) error { // the function never fails
+		if message, is := at.Index(-1).Value.Interface().(protoreflect.Message); is {
+			if e, _ := message.Interface().(*qdrant.Expression); e.GetVariable() == "$score" || e.GetVariable() == "$score[0]" {
+				uses = append(uses, e)
+			}
+		}
+		return nil
+	})
+	if len(uses) == 1 {
+		uses[0].Variant = scores.GetExpression().GetVariant()
+		r.Query, r.Prefetch = query, r.GetPrefetch()[0].GetPrefetch()
 	}
 }
 
