@@ -214,6 +214,8 @@ func (e entrance) pooled(t *testing.T) ledger.REST {
 type outageScene struct {
 	d       *deployment
 	ledgers []*disruption
+	// returned is when a dead node came back.
+	returned time.Time
 }
 
 func (d *deployment) beginOutageScene(t *testing.T, client ledger.Transport, collections int) *outageScene {
@@ -268,10 +270,15 @@ func (s *outageScene) busiestNode(t *testing.T, pods []corev1.Pod, container str
 	return busiest.Spec.NodeName
 }
 
-// letNodeDie returns when the node is back, with the times between which it was dead. It stays dead until Kubernetes has
-// noticed that, and the client has been served for a while since.
+// letNodeDie returns the times of the death, and at which all replicas were Active again. The node stays dead until Kubernetes has
+// noticed that, and the client has been served for a while since. Its server returns at another address.
 func (s *outageScene) letNodeDie(t *testing.T, node string, atItsEnd ...func()) (from, to time.Time) {
 	t.Helper()
+	address := func() string {
+		pods := s.d.Pods(t)
+		return pods[slices.IndexFunc(pods, func(pod corev1.Pod) bool { return pod.Spec.NodeName == node })].Status.PodIP
+	}
+	before := address()
 	from = time.Now()
 	revive, err := s.d.cluster.FreezeNode(t.Context(), node)
 	if revive != nil {
@@ -281,12 +288,15 @@ func (s *outageScene) letNodeDie(t *testing.T, node string, atItsEnd ...func()) 
 	require.NoError(t, s.d.cluster.WaitNode(t.Context(), node, false, timeouts.NodeReady))
 	s.awaitWrites(t)
 	s.awaitWrites(t)
-	to = time.Now()
 	for _, look := range atItsEnd {
 		look()
 	}
+	s.returned = time.Now()
 	require.NoError(t, revive())
-	return from, to
+	s.awaitWhole(t)
+	t.Logf("RETURN %s: all replicas were Active after %.0f s", t.Name(), time.Since(s.returned).Seconds())
+	assert.NotEqual(t, before, address())
+	return from, time.Now()
 }
 
 func (s *outageScene) awaitWhole(t *testing.T) {
@@ -305,16 +315,22 @@ func (s *outageScene) finish(t *testing.T, from, to time.Time) (writes, searches
 	for _, x := range s.ledgers {
 		x.Stop()
 	}
+	var atTheReturn ledger.StreamFigures
 	for _, x := range s.ledgers {
 		report := x.judge(t).Report
 		t.Logf("LEDGER %s: %s\n%s", t.Name(), report, report.ErrorSample())
 		ofWrites, ofSearches := x.StreamBetween(from, to)
 		writes = s.withShare(writes, ofWrites)
 		searches = s.withShare(searches, ofSearches)
+		ofWrites, _ = x.StreamBetween(s.returned, to)
+		atTheReturn = s.withShare(atTheReturn, ofWrites)
 		dropCollection(t, s.d.connect(t, s.d.keys["api-key"]), x.collection)
 	}
 	t.Logf("OUTAGE %s, in %.0f s: writes %.2f s, slow for %.2f s, the longest %.2f s; searches %.2f s", t.Name(),
 		to.Sub(from).Seconds(), writes.Outage.Seconds(), writes.Slow.Seconds(), writes.Longest.Seconds(), searches.Outage.Seconds())
+	if !s.returned.IsZero() {
+		t.Logf("OUTAGE %s, of that since the return: writes %.2f s", t.Name(), atTheReturn.Outage.Seconds())
+	}
 	return writes, searches
 }
 
