@@ -186,23 +186,39 @@ func (c *Collection[T]) create(ctx context.Context, wanted settings) (*qdrant.Co
 	if err != nil {
 		return nil, wrap(act, err)
 	}
-	if !hasUnwantedQuantization(wanted, request, info, existed) {
+	update := c.completion(wanted, request, info.GetConfig())
+	if somebodyElses := existed && info.GetPointsCount() > 0; update == nil || somebodyElses {
 		return info, nil
 	}
-	update := &qdrant.UpdateCollection{CollectionName: c.name, QuantizationConfig: qdrant.NewQuantizationDiffDisabled()}
 	if err := c.db.Raw().UpdateCollection(retry.Repeatable(ctx), update); err != nil {
-		return nil, fmt.Errorf("%w; it exists with the server's default quantization: delete it before you try again", wrap(act, err))
+		return nil, fmt.Errorf("%w; it exists with the server's default quantization and read fan-out: delete it before you try again", wrap(act, err))
 	}
-	info.Config.QuantizationConfig = nil
+	if update.GetQuantizationConfig() != nil {
+		info.Config.QuantizationConfig = nil
+	}
 	return info, nil
 }
 
-// hasUnwantedQuantization reports whether a new collection got the server's default although NoQuantization was asked
-// for, which a request to create one cannot say. A collection that existed and has points is somebody else's.
-func hasUnwantedQuantization(wanted settings, request *qdrant.CreateCollection, info *qdrant.CollectionInfo, existed bool) bool {
+// fanOutDelayMs is that of shepherd (internal/collectionconfig/fan_out.go), which says why.
+const fanOutDelayMs = 2000
+
+// completion returns the update for what a request to create a collection cannot say, or nil. Later, it could undo writes.
+func (c *Collection[T]) completion(wanted settings, request *qdrant.CreateCollection, created *qdrant.CollectionConfig) *qdrant.UpdateCollection {
+	update := &qdrant.UpdateCollection{CollectionName: request.GetCollectionName()}
 	wantsNone := wanted.quantized.alter.GetDisabled() != nil && request.GetQuantizationConfig() == nil
-	isOurs := !existed || info.GetPointsCount() == 0
-	return wantsNone && isOurs && info.GetConfig().GetQuantizationConfig() != nil
+	if wantsNone && created.GetQuantizationConfig() != nil {
+		update.QuantizationConfig = qdrant.NewQuantizationDiffDisabled()
+	}
+	// A peer would ask two replicas for each shard that it lacks, so that added pods add few searches.
+	params := created.GetParams()
+	unset := params.ReadFanOutFactor == nil && params.ReadFanOutDelayMs == nil
+	if unset && params.GetReplicationFactor() > 1 && c.db.hasFanOutDelay {
+		update.Params = &qdrant.CollectionParamsDiff{ReadFanOutFactor: new(uint32(0)), ReadFanOutDelayMs: new(uint64(fanOutDelayMs))}
+	}
+	if update.GetQuantizationConfig() == nil && update.GetParams() == nil {
+		return nil
+	}
+	return update
 }
 
 // Name returns the name or alias with which the collection was opened.

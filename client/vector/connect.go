@@ -123,6 +123,7 @@ type DB struct {
 	tracer          trace.Tracer // nil without TracerProvider
 	lacksUpdateMode bool
 	oldServer       bool
+	hasFanOutDelay  bool
 	explicitEF      bool // Config.EF overrides saved search parameters
 	closing         sync.Once
 	closed          chan struct{}
@@ -131,6 +132,9 @@ type DB struct {
 // oldest is the first version whose API this package speaks. Servers before withUpdateMode ignore the update mode, so Insert and
 // Replace would overwrite and create documents.
 var oldest, withUpdateMode = version{1, 16}, version{1, 17}
+
+// Before withFanOutDelay, a read that asks one replica waits for a peer that hangs.
+var withFanOutDelay = version{1, 17}
 
 // restPort is the usual port of the REST API.
 const restPort = 6333
@@ -186,7 +190,7 @@ func (db *DB) greet(ctx context.Context, act string) error {
 		return fmt.Errorf("%s: the server has version %s, but this package needs %s or later", act, reply.GetVersion(), least)
 	}
 	db.oldServer = found.before(oldest)
-	db.lacksUpdateMode = found.before(withUpdateMode)
+	db.lacksUpdateMode, db.hasFanOutDelay = found.before(withUpdateMode), !found.before(withFanOutDelay)
 	return nil
 }
 

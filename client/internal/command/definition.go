@@ -23,6 +23,7 @@ type definition struct {
 	Collection message[qdrant.CreateCollection]             `json:"collection"`
 	Indexes    []message[qdrant.CreateFieldIndexCollection] `json:"payload_indexes,omitempty"`
 	ShardKeys  []message[qdrant.CreateShardKey]             `json:"shard_keys,omitempty"`
+	FanOut     fanOut                                       `json:"read_fan_out,omitzero"`
 	// Unknown names the settings that the requests may lack.
 	Unknown []string `json:"unknown_settings,omitempty"`
 	// serverQuantization is true if nothing says whether the collection is quantized, so that the server's default
@@ -44,7 +45,7 @@ func (m *message[M]) UnmarshalJSON(text []byte) error {
 
 func readDefinition(ctx context.Context, db *vector.DB, name string, info *qdrant.CollectionInfo) (d definition, err error) {
 	d.Collection.request = creationOf(info)
-	d.Unknown = unknownSettings(info)
+	d.FanOut, d.Unknown = fanOutOf(info), unknownSettings(info)
 	for _, field := range slices.Sorted(maps.Keys(info.GetPayloadSchema())) {
 		index := info.GetPayloadSchema()[field]
 		// The kinds of indexes in requests have the same names as those in responses, with a prefix.
@@ -213,8 +214,11 @@ func (d definition) create(ctx context.Context, db *vector.DB, name string) erro
 	if !d.serverQuantization && d.Collection.request.GetQuantizationConfig() == nil {
 		settings = append(settings, vector.Quantized(vector.NoQuantization()))
 	}
-	_, err := vector.Open[document](ctx, db, name, settings...)
-	return err
+	c, err := vector.Open[document](ctx, db, name, settings...)
+	if err != nil {
+		return err
+	}
+	return d.FanOut.set(ctx, db, c)
 }
 
 // complete adds the shard keys and the payload indexes.

@@ -182,7 +182,7 @@ func (p *pair) create(ctx context.Context) error {
 	request.ReplicationFactor = nil
 	request.WriteConsistencyFactor = nil
 	proto.Merge(request, &qdrant.CreateCollection{Metadata: map[string]*qdrant.Value{metadata.Migration: record}})
-	bare := definition{Collection: message[qdrant.CreateCollection]{request}, serverQuantization: !p.m.keepSettings}
+	bare := definition{Collection: message[qdrant.CreateCollection]{request}, FanOut: p.from.FanOut, serverQuantization: !p.m.keepSettings}
 	bare.setShards(p.m.shards, p.m.replicas, 0)
 	if err := bare.create(ctx, p.to.db, p.to.name); err != nil {
 		return err

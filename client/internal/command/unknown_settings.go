@@ -18,7 +18,7 @@ var (
 	definedConfig = []string{"params", "hnsw_config", "optimizer_config", "wal_config", "quantization_config", "strict_mode_config", "metadata"}
 	definedParams = []string{
 		"shard_number", "on_disk_payload", "payload", "vectors_config", "sparse_vectors_config", "sharding_method",
-		"replication_factor", "write_consistency_factor",
+		"replication_factor", "write_consistency_factor", "read_fan_out_factor", "read_fan_out_delay_ms",
 	}
 )
 

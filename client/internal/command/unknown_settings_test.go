@@ -44,13 +44,12 @@ func TestSettingsOfANewerServerAreNamed(t *testing.T) {
 	newer := s.desk
 	newer.target = forwardWith(t, s.db.Raw().GetConnection(), func(info *qdrant.CollectionInfo) {
 		info.GetConfig().GetParams().ProtoReflect().SetUnknown(newField)
-		info.GetConfig().GetParams().ReadFanOutFactor = new(uint32(1))
 		if index := info.GetPayloadSchema()["lang"]; index != nil {
 			index.Params = qdrant.NewPayloadIndexParamsKeyword(&qdrant.KeywordIndexParams{})
 			index.GetParams().GetKeywordIndexParams().ProtoReflect().SetUnknown(newField)
 		}
 	})
-	const named = `config.params.read_fan_out_factor, field 99 of config.params, field 99 of payload_schema["lang"].params.keyword_index_params;`
+	const named = `field 99 of config.params, field 99 of payload_schema["lang"].params.keyword_index_params;`
 	assert.Contains(t, newer.line("export a a.jsonl"), named)
 	assert.Contains(t, newer.line("copy a b"), named)
 	assert.Contains(t, s.line("load a.jsonl --collection c"), named, "the file remembers what it lacks")
