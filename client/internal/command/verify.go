@@ -47,7 +47,8 @@ type finding struct {
 func verifyCommand(p Process) *cobra.Command {
 	o := &verifyOptions{}
 	cmd := command(p, "verify COLLECTION", "Check the count, index, recall and expected hits of a collection", commandline.Arguments(1, 1), o.define, o.run)
-	cmd.Long = "Wait for the index of a collection, and check its count, index, scores, vectors, recall and expected hits. The exit code is 1 if a check fails.\n\n" +
+	cmd.Long = "Wait for the index of a collection, and check its count, index, scores, vectors, recall and expected hits. The exit code is 1 if a check fails. " +
+		"It also measures the recall with filters on each indexed field.\n\n" +
 		"Each line of --queries has a text, a vector or the ID of a point (like), and the IDs that must be among the hits:\n\n" +
 		`  {"text": "my disk is too small", "expect": [17, "grow.md"]}`
 	return cmd
@@ -128,6 +129,7 @@ func (o *verifyOptions) verify(ctx context.Context, s *settings, db *vector.DB, 
 	}{
 		{samples, func() (finding, error) { return o.checkScores(ctx, c, info) }},
 		{measures, func() (finding, error) { return o.checkRecall(ctx, s, db, name, info) }},
+		{needsLinks(info, measures), func() (finding, error) { return o.checkFilters(ctx, db, c, info) }},
 		{measures, func() (finding, error) { return o.checkOwnVectors(ctx, s, c, info) }},
 		{o.queries != "", func() (finding, error) { return o.checkHits(ctx, s, c, info, expectations) }},
 		{samples, func() (finding, error) { return o.checkSample(ctx, c, info) }},

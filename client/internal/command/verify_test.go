@@ -70,3 +70,34 @@ func TestVerifyWarnsOfPointsThatTheGraphLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestVerifyFindsAnIndexThatIsYoungerThanTheGraph(t *testing.T) {
+	s := startServer(t)
+	var points []*qdrant.PointStruct
+	for id := range uint64(3000) {
+		v := make([]float32, 16)
+		for i := range v {
+			v[i] = float32(rand.NormFloat64())
+		}
+		payload := qdrant.NewValueMap(map[string]any{"team": fmt.Sprint("t", id%10), "meta": map[string]any{"price": float64(id) / 2}, "day": "soon"})
+		points = append(points, &qdrant.PointStruct{Id: qdrant.NewIDNum(id), Vectors: qdrant.NewVectorsDense(v), Payload: payload})
+	}
+	index := func(name string) {
+		for field, kind := range map[string]string{"team": "keyword", "meta.price": "float", "day": "datetime"} {
+			s.rest("PUT", "/collections/"+name+"/index?wait=true", fmt.Sprintf(`{"field_name": %q, "field_schema": %q}`, field, kind))
+		}
+	}
+	for _, name := range []string{"early", "late"} {
+		s.rest("PUT", "/collections/"+name, `{"vectors": {"size": 16, "distance": "Cosine"}, "shard_number": 1,
+			"hnsw_config": {"m": 8, "full_scan_threshold": 10}, "optimizers_config": {"default_segment_number": 1}}`)
+	}
+	index("early")
+	for _, name := range []string{"early", "late"} {
+		_, err := s.db.Raw().Upsert(t.Context(), &qdrant.UpsertPoints{CollectionName: name, Points: points, Wait: new(true)})
+		require.NoError(t, err)
+	}
+	assert.Regexp(t, `ok +filters .* the worst of [4-6] filters`, s.line("verify early --sample 30"))
+	assert.NotContains(t, s.line("verify late --sample 30"), "filters")
+	index("late")
+	s.refuses("verify late --sample 30", `FAIL +filters .*"key":.*shepherd rebuild-graphs late`)
+}
