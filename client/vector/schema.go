@@ -30,8 +30,8 @@ func compare(schema codec.Schema, info *qdrant.CollectionInfo) []string {
 		differences = append(differences, compareVector(v, dense, sparse)...)
 	}
 	for _, index := range schema.Indexes {
-		there, indexed := info.GetPayloadSchema()[index.Path]
-		if want := payloadType(index.Kind); indexed && there.GetDataType() != want {
+		there := existingIndex(index, info)
+		if want := payloadType(index.Kind); there != nil && there.GetDataType() != want {
 			differences = append(differences, fmt.Sprintf("payload field %s: indexed as %s instead of %s", index.Path, there.GetDataType(), want))
 		}
 	}
@@ -129,10 +129,7 @@ func vectorRequest(collection string, v codec.VectorField) *qdrant.CreateVectorN
 
 // missingIndexes returns the payload indexes of a schema that a collection lacks.
 func missingIndexes(schema codec.Schema, info *qdrant.CollectionInfo) []codec.IndexField {
-	return slices.DeleteFunc(slices.Clone(schema.Indexes), func(f codec.IndexField) bool {
-		_, there := info.GetPayloadSchema()[f.Path]
-		return there
-	})
+	return slices.DeleteFunc(slices.Clone(schema.Indexes), func(f codec.IndexField) bool { return existingIndex(f, info) != nil })
 }
 
 func indexRequest(collection string, f codec.IndexField) *qdrant.CreateFieldIndexCollection {
