@@ -41,17 +41,8 @@ type Definition struct {
 
 // Definition returns the definition of a collection.
 func (c *Client) Definition(ctx context.Context, name string) (Definition, error) {
-	info, err := result[struct {
-		Config Object            `json:"config"`
-		Schema map[string]Object `json:"payload_schema"`
-	}](ctx, c, "reading collection "+name, http.MethodGet, collectionPath(name), nil)
-	d := Definition{Config: info.Config, Indexes: Object{}}
-	for field, index := range info.Schema {
-		if d.Indexes[field] = index["params"]; index["params"] == nil {
-			d.Indexes[field] = index["data_type"]
-		}
-	}
-	return d, err
+	described, err := c.Describe(ctx, name)
+	return Definition{Config: described.Config, Indexes: described.Indexes()}, err
 }
 
 // EachConfig calls a function with the configuration of each collection. It reads the telemetry, because the description
@@ -129,8 +120,17 @@ func (c *Client) DeleteCollection(ctx context.Context, name string) error {
 
 // CreateIndex creates a payload index, and waits for it.
 func (c *Client) CreateIndex(ctx context.Context, collection, field string, schema any) error {
+	return c.putIndex(ctx, collection, field, schema, true)
+}
+
+// StartIndex returns when the consensus has a new payload index. The replicas build it afterwards.
+func (c *Client) StartIndex(ctx context.Context, collection, field string, schema any) error {
+	return c.putIndex(ctx, collection, field, schema, false)
+}
+
+func (c *Client) putIndex(ctx context.Context, collection, field string, schema any, wait bool) error {
 	act := fmt.Sprintf("creating the index of field %s of collection %s", field, collection)
-	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "index")+"?wait=true", Object{"field_name": field, "field_schema": schema})
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "index")+fmt.Sprint("?wait=", wait), Object{"field_name": field, "field_schema": schema})
 	return err
 }
 

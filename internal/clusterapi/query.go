@@ -33,10 +33,27 @@ func (c *Client) QueryBatch(ctx context.Context, collection string, requests []O
 	return answers, err
 }
 
-// Description has the estimated number of points of a collection, and its whole configuration.
+// Description has the estimated numbers of a collection, and its whole configuration.
 type Description struct {
-	Points int    `json:"points_count"`
-	Config Object `json:"config"`
+	Points int `json:"points_count"`
+	// Indexed counts the vectors in graphs, and the sparse ones.
+	Indexed  int               `json:"indexed_vectors_count"`
+	Segments int               `json:"segments_count"`
+	Queue    UpdateQueue       `json:"update_queue"`
+	Config   Object            `json:"config"`
+	Schema   map[string]Object `json:"payload_schema"`
+}
+
+// Indexes returns the schema of each payload index by its field, as a request takes it.
+func (d Description) Indexes() Object {
+	indexes := Object{}
+	for field, index := range d.Schema {
+		indexes[field] = index["params"]
+		if index["params"] == nil {
+			indexes[field] = index["data_type"]
+		}
+	}
+	return indexes
 }
 
 // Describe returns the description of a collection.

@@ -58,3 +58,17 @@ func (c *Client) SetQuotas(ctx context.Context, quotas Quotas) error {
 	_, err := c.call(ctx, "setting the quotas", http.MethodPut, "/quotas?wait=true", quotas)
 	return err
 }
+
+// QuotaUsage is how much of its memory and of its disk a server uses, in percent.
+type QuotaUsage struct {
+	Memory int `json:"resident_memory_percent"`
+	Disk   int `json:"disk_usage_percent"`
+}
+
+// QuotaUsage returns that of this peer. It needs Qdrant 1.19.
+func (c *Client) QuotaUsage(ctx context.Context) (QuotaUsage, error) {
+	status, err := result[struct {
+		Usage QuotaUsage `json:"usage"`
+	}](ctx, c, "reading the quotas", http.MethodGet, "/quotas", nil)
+	return status.Usage, err
+}

@@ -38,6 +38,8 @@ type CollectionState struct {
 	ReplicationFactor      int
 	ShardNumber            int
 	WriteConsistencyFactor int
+	// SetsFanOut is true if the collection has a read_fan_out_factor or a read_fan_out_delay_ms.
+	SetsFanOut bool
 	// DiskLimit is the percentage of disk usage from which on strict mode refuses writes; 0 if there is no such limit.
 	// Servers from 1.19 on neither have nor report it: see Quotas.
 	DiskLimit int
@@ -134,6 +136,7 @@ func (w *wireCollection) state() CollectionState {
 		ReplicationFactor:      w.Config.Params.ReplicationFactor,
 		ShardNumber:            w.Config.Params.ShardNumber,
 		WriteConsistencyFactor: w.Config.Params.WriteConsistencyFactor,
+		SetsFanOut:             w.Config.Params.FanOutFactor != nil || w.Config.Params.FanOutDelay != nil,
 		DiskLimit:              limit,
 		MaxTimeout:             timeout,
 		Shards:                 w.Shards.ids,

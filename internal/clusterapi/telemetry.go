@@ -39,9 +39,11 @@ type wireCollection struct {
 	Config struct {
 		UUID   string `json:"uuid"`
 		Params struct {
-			ShardNumber            int `json:"shard_number"`
-			ReplicationFactor      int `json:"replication_factor"`
-			WriteConsistencyFactor int `json:"write_consistency_factor"`
+			ShardNumber            int  `json:"shard_number"`
+			ReplicationFactor      int  `json:"replication_factor"`
+			WriteConsistencyFactor int  `json:"write_consistency_factor"`
+			FanOutFactor           *int `json:"read_fan_out_factor"`
+			FanOutDelay            *int `json:"read_fan_out_delay_ms"`
 		} `json:"params"`
 		StrictMode struct {
 			Enabled    bool `json:"enabled"`

@@ -55,7 +55,7 @@ func (d Difference) RecreatesOptimizers() bool { return !d.in("metadata", "stric
 // CompareDeclared returns the declared fields in which a reported configuration differs. Defaults and synonyms are equal.
 func CompareDeclared(reported, declared object) []Difference {
 	have, want := asDeclared(reported), canonical(declared)
-	differences := diff(effective(have, want), map[string]any(want), nil)
+	differences := slices.DeleteFunc(diff(effective(have, want), map[string]any(want), nil), Difference.onlyRebuilt)
 	for i, d := range differences {
 		ofVector := d.in("vectors", "sparse_vectors") && len(d.path) > 1
 		differences[i].newVector = ofVector && get(have, d.path[:2]) == nil
@@ -70,7 +70,7 @@ func DeclaredUpdate(reported, declared object) object {
 	for _, d := range CompareDeclared(reported, declared) {
 		path := replacedWhole(d.path)
 		value := overlay(get(have, path), get(want, path))
-		if d.in("replication_factor", "write_consistency_factor", "on_disk_payload", "payload") {
+		if d.in("replication_factor", "write_consistency_factor", "on_disk_payload", "payload", fanOutFactor, fanOutDelay) {
 			path = append([]string{"params"}, path...)
 		}
 		set(request, path, value)

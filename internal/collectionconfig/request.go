@@ -25,7 +25,7 @@ func Creation(config object) object {
 func Correction(want, created object) object {
 	request := object{}
 	params := object{}
-	for _, field := range []string{"read_fan_out_factor", "read_fan_out_delay_ms"} {
+	for _, field := range []string{fanOutFactor, fanOutDelay} {
 		if value := want.Child("params")[field]; value != nil {
 			params[field] = value
 		}

@@ -40,10 +40,16 @@ const (
 	Follow = "shepherd-follow-v1"
 	// Adopt is in the metadata of TokenCollection from a promotion until tend has adopted its ids.
 	Adopt = "shepherd-adopt"
+	// AddedIndexes has the type of each field's index that tend has added, as a JSON text. The Go client reads it too.
+	AddedIndexes = "shepherd-indexes-v1"
 )
 
 // AdoptDeclarations is in the metadata of a cluster from a promotion until tend has adopted its collections and aliases.
 const AdoptDeclarations = "shepherd-adopt-declarations-v1"
+
+// SearchTuning is in the metadata of a cluster once tend has taken the indexes of that time for older than their graphs. A promotion
+// sets it too, because that is not known of a copy.
+const SearchTuning = "shepherd-search-tuning-v1"
 
 // AliasKey returns the key in the metadata of a collection which says that an alias has existed while it was declared for
 // this collection. The value is the name of the collection, so that the key means nothing in a copy with another name.

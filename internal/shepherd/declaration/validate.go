@@ -32,7 +32,7 @@ var (
 		"hnsw_config": hnswKeys, "quantization_config": quantizationKeys, "multivector_config": keys("comparator", nil),
 		"memory": unpinned,
 	})
-	configKeys = keys("sharding_method on_disk_payload metadata", map[string]shape{
+	configKeys = keys("sharding_method on_disk_payload metadata read_fan_out_factor read_fan_out_delay_ms", map[string]shape{
 		"shard_number": positive, "replication_factor": positive, "write_consistency_factor": positive,
 		"vectors": named(vectorKeys).as(kindVectors), "hnsw_config": hnswKeys, "quantization_config": quantizationKeys,
 		"sparse_vectors": named(keys("modifier", map[string]shape{"index": keys("full_scan_threshold on_disk memory datatype", nil)})),

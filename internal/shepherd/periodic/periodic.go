@@ -5,6 +5,7 @@ package periodic
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"time"
@@ -26,6 +27,11 @@ type Reconciler interface {
 	// Reconcile returns a problem for each object that needs an operator, and an error for what may pass by itself.
 	Reconcile(ctx context.Context) (problems []error, err error)
 }
+
+// Notice is a problem that needs no operator yet. It shows in the status, and is no Event.
+type Notice string
+
+func (n Notice) Error() string { return string(n) }
 
 // Service runs a Reconciler.
 type Service struct {
@@ -84,7 +90,8 @@ func (s Service) Run(ctx context.Context) error {
 
 func (s Service) notes(problems []error, err error) (notes []protocol.Note) {
 	for _, problem := range problems {
-		notes = append(notes, protocol.Note{Reason: s.Reason, Text: problem.Error(), Warning: true})
+		_, isNotice := errors.AsType[Notice](problem)
+		notes = append(notes, protocol.Note{Reason: s.Reason, Text: problem.Error(), Warning: !isNotice})
 	}
 	if err != nil && !s.Unused {
 		notes = append(notes, protocol.Note{Reason: s.Reason, Text: "waiting: " + err.Error()})

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
@@ -115,7 +116,7 @@ func (m *recallMeter) update(ctx context.Context) (time.Duration, error) {
 	cost := plan.bytes * float64(len(points))
 	m.compared.Add(cost)
 	pause := max(m.Interval, time.Duration(cost/m.budget*float64(time.Hour)))
-	recalls, err := m.measure(ctx, plan, points)
+	recalls, err := plan.measure(ctx, m.Client, m.collection, points)
 	if err != nil {
 		return pause, err
 	}
@@ -154,16 +155,34 @@ func (m *recallMeter) record(params string, recalls []queryRecall) {
 	m.mean.WithLabelValues().Set(stat.Mean(values))
 }
 
-func (m *recallMeter) measure(ctx context.Context, plan plan, points []clusterapi.Hit) (recalls []queryRecall, err error) {
+// Recall measures a number of searches once. It is 1 if their filter keeps no point.
+func Recall(ctx context.Context, client *clusterapi.Client, collection string, d clusterapi.Description, of declaration.Objectives, queries int) (float64, error) {
+	plan, err := planOf(d, of)
+	if err != nil {
+		return 0, err
+	}
+	points, err := client.Query(ctx, collection, plan.sample(plan.within("search_max_batchsize", queries)))
+	if err != nil || len(points) == 0 {
+		return 1, err
+	}
+	recalls, err := plan.measure(ctx, client, collection, points)
+	sum := 0.0
+	for _, one := range recalls {
+		sum += one.recall
+	}
+	return sum / float64(len(points)), err
+}
+
+func (p plan) measure(ctx context.Context, client *clusterapi.Client, collection string, points []clusterapi.Hit) (recalls []queryRecall, err error) {
 	var searches, exact []clusterapi.Object
 	for _, point := range points {
-		searches, exact = append(searches, plan.search(point.ID)), append(exact, plan.exact(point.ID))
+		searches, exact = append(searches, p.search(point.ID)), append(exact, p.exact(point.ID))
 	}
-	found, err := m.Client.QueryBatch(ctx, m.collection, searches)
+	found, err := client.QueryBatch(ctx, collection, searches)
 	if err != nil {
 		return nil, err
 	}
-	nearest, err := m.Client.QueryBatch(ctx, m.collection, exact)
+	nearest, err := client.QueryBatch(ctx, collection, exact)
 	for i := range nearest {
 		recalls = append(recalls, queryRecall{recallOf(found[i].Points, nearest[i].Points), tiesThroughout(nearest[i].Points)})
 	}

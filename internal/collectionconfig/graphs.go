@@ -1,0 +1,65 @@
+package collectionconfig
+
+import "fmt"
+
+const fullScan = "full_scan_threshold"
+
+// LinkedGraphs returns the settings of each dense vector whose graph gets links for payload indexes. The server builds a graph
+// again when that text changes.
+func LinkedGraphs(config object) map[string]string {
+	graphs := map[string]string{}
+	for name := range DenseVectors(config) {
+		graph := graphOf(config, name)
+		links := graph["payload_m"]
+		if links == nil {
+			links = graph["m"]
+		}
+		if Number(links) > 0 {
+			graphs[name] = fmt.Sprint(Number(graph["m"]), Number(links), Number(graph["ef_construct"]), Number(graph[fullScan]))
+		}
+	}
+	return graphs
+}
+
+func graphOf(config object, vector string) object {
+	return overlayObject(config.Child("hnsw_config"), DenseVectors(config).Child(vector).Child("hnsw_config"))
+}
+
+// DefaultEF returns the hnsw_ef of a search that names none.
+func DefaultEF(config object, vector string) int {
+	return Number(graphOf(config, vector)["ef_construct"])
+}
+
+// RebuildUpdate returns the request after which the server builds all graphs again, and searches as before.
+func RebuildUpdate(config object) object {
+	other := func(graph object) object { return object{fullScan: otherThreshold(Number(graph[fullScan]))} }
+	request, own := object{"hnsw_config": other(config.Child("hnsw_config"))}, object{}
+	vectors := DenseVectors(config)
+	for name := range vectors {
+		if graph := vectors.Child(name).Child("hnsw_config"); graph[fullScan] != nil {
+			own[name] = object{"hnsw_config": other(graph)}
+		}
+	}
+	if len(own) > 0 {
+		request["vectors"] = own
+	}
+	return request
+}
+
+// otherThreshold alternates between an even number and the next one, so nobody has to remember the first.
+func otherThreshold(threshold int) int { return max(leastFullScan, threshold^1) }
+
+// onlyRebuilt reports whether the difference is that of a RebuildUpdate.
+func (d Difference) onlyRebuilt() bool {
+	n := len(d.path)
+	ofGraph := n >= 2 && d.path[n-2] == "hnsw_config" && d.path[n-1] == fullScan
+	return ofGraph && d.have != nil && otherThreshold(Number(d.want)) == Number(d.have)
+}
+
+// IndexingOff reports whether the server builds no graph, as during a bulk load.
+func IndexingOff(config object) bool {
+	return OptimizersOff(config) || fmt.Sprint(config.Child(reportedOptimizers)["indexing_threshold"]) == "0"
+}
+
+// WakeUpdate returns the request that starts the optimizations which wait for a write, as after a restart.
+func WakeUpdate() object { return object{requestedOptimizers: object{}} }

@@ -1,0 +1,32 @@
+package collectionconfig
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestARebuildChangesEachThresholdByOne(t *testing.T) {
+	t.Parallel()
+	decode := func(text string) (o object) {
+		require.NoError(t, json.Unmarshal([]byte(text), &o))
+		return o
+	}
+	config := decode(`{"hnsw_config": {"m": 16, "ef_construct": 64, "full_scan_threshold": 6001}, "params": {"vectors": {
+		"plain": {"size": 1, "distance": "Dot"}, "own": {"size": 1, "distance": "Dot", "hnsw_config": {"full_scan_threshold": 10}},
+		"low": {"size": 1, "distance": "Dot", "hnsw_config": {"m": 0, "payload_m": 8, "full_scan_threshold": 1}},
+		"reranks": {"size": 1, "distance": "Dot", "hnsw_config": {"m": 0}}}}}`)
+	assert.JSONEq(t, `{"hnsw_config": {"full_scan_threshold": 6000},
+		"vectors": {"own": {"hnsw_config": {"full_scan_threshold": 11}}, "low": {"hnsw_config": {"full_scan_threshold": 10}}}}`, encode(RebuildUpdate(config)))
+	assert.Equal(t, map[string]string{"plain": "16 16 64 6001", "own": "16 16 64 10", "low": "0 8 64 1"}, LinkedGraphs(config))
+
+	for declared, differences := range map[string]int{
+		`{"hnsw_config": {"full_scan_threshold": 6000}}`: 0, `{"hnsw_config": {"full_scan_threshold": 6001}}`: 0,
+		`{"hnsw_config": {"full_scan_threshold": 6002}}`: 1, `{"hnsw_config": {"m": 17}}`: 1,
+		`{"vectors": {"own": {"hnsw_config": {"full_scan_threshold": 11}}}}`: 0,
+	} {
+		assert.Len(t, CompareDeclared(config, decode(declared)), differences, declared)
+	}
+}
