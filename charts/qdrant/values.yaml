@@ -416,6 +416,16 @@ compare:
   # it does all other differences. A temporary replica is always repaired.
   repairTransfers: true
 
+# -- tend keeps filtered searches right, and lets added pods add searches (docs/operations/search-tuning.md). Needs shepherd.
+searchTuning:
+  # -- Create the payload indexes that filters need, rebuild the graphs that are older than an index, and limit the fan-out
+  # of reads. An unset `server.slowQuerySecs` is then 0, so a change restarts the pods.
+  enabled: false
+  # -- Collections that are not tuned.
+  # @type: []string
+  # @pattern: ^[^,]+$
+  except: []
+
 # -- A peer that is cut off from the others acknowledges writes that are lost later. The fence stops its server until
 # the pod reaches its peers again (docs/operations/fence.md). Needs shepherd.
 fence:
@@ -613,6 +623,7 @@ server:
   # -- Seconds from which a search is slow, so that `/issues` names the fields that it filters without an index.
   # @type: number|null
   # @min: 0
+  # @default: 0 with `searchTuning.enabled`, and else the server's 1.2
   slowQuerySecs: null
 
 # -- Log output of the server.

@@ -28,21 +28,22 @@ var (
 
 // The features.
 var (
-	Moves       = Feature{"moves", "tend neither copies, moves nor drops replicas", bothTested}
-	Comparisons = Feature{"comparisons", "replicas are not compared or repaired, and shepherd erase refuses", bothTested}
-	Indexing    = Feature{"indexing", "tend does not look for large collections without a graph, or for cancelled optimizations", bothTested}
-	Backups     = Feature{"backups", "no backup is taken", bothTested}
-	Restores    = Feature{"restores", "shepherd restore refuses without --accept-differences", bothTested}
-	Incremental = Feature{"incremental", "incremental backups copy every shard whole", newestOnly}
-	Log         = Feature{"log", "backups copy segments instead of the WAL", newestOnly}
-	Standby     = Feature{"standby", "the follower copies nothing", newestOnly}
-	Audit       = Feature{"audit", "shepherd audit cannot search the logs through the server", bothTested}
-	LoneWrites  = Feature{"lone-writes", "the sidecars neither fence nor report a server that acknowledges writes alone", bothTested}
-	PowerLoss   = Feature{"power-loss", "replicas are only compared after a power loss, and not recovered", bothTested}
+	Moves        = Feature{"moves", "tend neither copies, moves nor drops replicas", bothTested}
+	Comparisons  = Feature{"comparisons", "replicas are not compared or repaired, and shepherd erase refuses", bothTested}
+	Indexing     = Feature{"indexing", "tend does not look for large collections without a graph, or for cancelled optimizations", bothTested}
+	SearchTuning = Feature{"search-tuning", "tend creates no index, rebuilds no graph, and limits no fan-out", newestOnly}
+	Backups      = Feature{"backups", "no backup is taken", bothTested}
+	Restores     = Feature{"restores", "shepherd restore refuses without --accept-differences", bothTested}
+	Incremental  = Feature{"incremental", "incremental backups copy every shard whole", newestOnly}
+	Log          = Feature{"log", "backups copy segments instead of the WAL", newestOnly}
+	Standby      = Feature{"standby", "the follower copies nothing", newestOnly}
+	Audit        = Feature{"audit", "shepherd audit cannot search the logs through the server", bothTested}
+	LoneWrites   = Feature{"lone-writes", "the sidecars neither fence nor report a server that acknowledges writes alone", bothTested}
+	PowerLoss    = Feature{"power-loss", "replicas are only compared after a power loss, and not recovered", bothTested}
 )
 
 // All is the list from which the check, its output and its documentation come.
-var All = []Feature{Moves, Comparisons, Indexing, Backups, Restores, Standby, Audit, LoneWrites, PowerLoss, Incremental, Log}
+var All = []Feature{Moves, Comparisons, Indexing, SearchTuning, Backups, Restores, Standby, Audit, LoneWrites, PowerLoss, Incremental, Log}
 
 // Is reports whether two features are the same.
 func (f Feature) Is(other Feature) bool { return f.Name == other.Name }

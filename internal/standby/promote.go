@@ -151,6 +151,9 @@ func (p promoter) requestAdoption(ctx context.Context, standby observation) erro
 			return err
 		}
 	}
+	if err := standby.Leader.SetMetadata(ctx, marks.SearchTuning, "true"); err != nil {
+		return err
+	}
 	return standby.Leader.SetMetadata(ctx, marks.AdoptDeclarations, "true")
 }
 

@@ -68,6 +68,7 @@ var shepherdFaults = map[string]fault{
 	"failing-transfers":            {happen: failingTransfers},
 	"a-transfer-that-hangs":        {alerts: `{ShepherdTransferStuck: {threshold: 5}}`, happen: hangingTransfer},
 	"a-peer-without-a-report":      {happen: noReport},
+	"a-late-index":                 {alerts: `{ShepherdGraphsLackLinks: {threshold: 5}}`, happen: lateIndex},
 	"nobody-recovers":              {happen: nobodyRecovers},
 	"a-lost-volume":                {happen: lostVolume},
 	"a-peer-without-a-pod":         {happen: peerWithoutPod},
@@ -286,6 +287,26 @@ func collectionWithoutGraph(t *testing.T, r *release) {
 			send(t, http.StatusOK, http.MethodPut, words+"/points", fmt.Sprintf(`{"points": [{"id": %d, "vector": %s}]}`, id, vector))
 		}
 	}, "ShepherdCollectionNotIndexed")
+}
+
+// lateIndex comes after the graph, and the collection is never quiet for long enough.
+func lateIndex(t *testing.T, r *release) {
+	c := r.cluster(t, 1)
+	peer, words := clusterapi.New(c.Servers[0].URL(), ""), c.Servers[0].URL()+"/collections/words"
+	send(t, http.StatusOK, http.MethodPut, words+"?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}, "optimizers_config": {"indexing_threshold": 1}}`)
+	var points []clusterapi.Object
+	for id := range 2000 {
+		points = append(points, clusterapi.Object{"id": id, "vector": []int{id, 1}})
+	}
+	require.NoError(t, peer.Upsert(t.Context(), "words", points...))
+	r.managedServersWith(t, c, map[string]string{"SHEPHERD_SEARCH_TUNING": "true", "SHEPHERD_TUNE_SEARCHES_EVERY": "1s", "SHEPHERD_QUIET_FOR": "1h"})
+	eventually(t, "tend's record of the graph", func(ctx context.Context) error {
+		if record, err := peer.Metadata(ctx, "shepherd-search-tuning-v1:words"); !strings.Contains(record, "graphs") {
+			return errors.Join(err, errors.New("it has none"))
+		}
+		return nil
+	})
+	r.fires(t, func() { require.NoError(t, peer.CreateIndex(t.Context(), "words", "team", "keyword")) }, "ShepherdGraphsLackLinks")
 }
 
 // redCollection has a file in the place of the optimizer's directory.

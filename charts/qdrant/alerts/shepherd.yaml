@@ -352,6 +352,20 @@ groups:
             /shepherd status names the setting that prevents the graph, and the request that changes it.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCollectionNotIndexed.md
 
+      - alert: ShepherdGraphsLackLinks
+        expr: time() - min by (namespace, job, collection) (shepherd_late_index_timestamp_seconds{job="shepherd"}) > 3600
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Filtered searches in collection {{ $labels.collection }} can miss most hits
+          description: >-
+            For {{ $value | humanizeDuration }}, its graphs have lacked the links of a payload index. tend has neither found a
+            minute without writes to rebuild them, nor measured a recall of 0.95.
+          runbook: >-
+            Pause the writers for a moment, and run /shepherd rebuild-graphs {{ $labels.collection }}. They may go on when it returns.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdGraphsLackLinks.md
+
       - alert: ShepherdCollectionRed
         expr: max by (namespace, job, collection) (shepherd_red_replicas{job="shepherd"}) > 0
         for: 5m

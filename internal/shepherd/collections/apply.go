@@ -13,6 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 )
 
 // ErrBusy means that a change waits until no replica of its collection is optimizing.
@@ -34,6 +35,8 @@ type Applier struct {
 	// WriteConsistencyFactor is that of a new collection that declares none. With 0, it follows the declared replication
 	// factor.
 	WriteConsistencyFactor int
+	// Tuning says whether a new collection gets a limit on the fan-out of its reads.
+	Tuning searchtuning.Scope
 	// DryRun only reports the changes.
 	DryRun bool
 	// Report receives each change.
@@ -107,10 +110,22 @@ func (a *Applier) create(ctx context.Context, peers clusterclient.Peers, name st
 	}
 	// The indexes are created even if the memory cannot be written.
 	_, memoryErr := a.rememberCollections(ctx, name)
-	if err := a.update(ctx, peers, name, true); err != nil {
+	if err := errors.Join(a.limitFanOut(ctx, peers, name, want), a.update(ctx, peers, name, true)); err != nil {
 		return err
 	}
 	return memoryErr
+}
+
+// limitFanOut is for a new collection, whose optimizers have no write to undo.
+func (a *Applier) limitFanOut(ctx context.Context, peers clusterclient.Peers, name string, want declaration.Collection) error {
+	if !a.Tuning.Enabled {
+		return nil
+	}
+	live, err := peers.First().Definition(ctx, name)
+	if err != nil || !a.Tuning.LimitsFanOut(name, want, collectionconfig.ReplicationFactor(live.Config), peers.Size) {
+		return err
+	}
+	return peers.First().UpdateCollection(ctx, name, collectionconfig.FanOutUpdate())
 }
 
 // do sends a request unless this is a dry run, and reports it.

@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/collections"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
@@ -92,6 +93,8 @@ func (o *changeFlags) peers(s *session) (func(context.Context) (clusterclient.Pe
 type applyOptions struct {
 	fileFlags
 	changeFlags
+	tuningFlags
+	quiet       time.Duration
 	timeout     time.Duration
 	recreate    []string
 	peerTimeout time.Duration
@@ -99,7 +102,8 @@ type applyOptions struct {
 }
 
 func (o *applyOptions) addFlags(f *flags) {
-	f.include(&o.fileFlags, &o.changeFlags)
+	f.include(&o.fileFlags, &o.changeFlags, &o.tuningFlags)
+	f.quiet(&o.quiet, searchtuning.QuietMinute)
 	f.duration(&o.timeout, "timeout", 10*time.Minute, "how long a change waits until no replica is optimizing")
 	f.StringSliceVar(&o.recreate, "recreate-alias", nil, "declared alias to create although it has existed and is gone")
 	f.peerTimeout(&o.peerTimeout)
@@ -112,7 +116,7 @@ func (f *flags) writeConsistencyFactor(to *int) {
 
 func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err error) {
 	changes := 0
-	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, PeerTimeout: o.peerTimeout, WriteConsistencyFactor: o.consistency}
+	a := collections.Applier{DryRun: o.plan, Recreate: o.recreate, PeerTimeout: o.peerTimeout, WriteConsistencyFactor: o.consistency, Tuning: o.tuning}
 	a.Report = func(text string) {
 		changes++
 		_ = s.printf("%s\n", text)
@@ -126,7 +130,14 @@ func (o *applyOptions) run(ctx context.Context, s *session, _ []string) (err err
 	if a.Peers, err = o.peers(s); err != nil {
 		return err
 	}
+	late, err := findLateIndexes(ctx, &a)
+	if err != nil {
+		return err
+	}
 	problems := o.reconcile(ctx, s, &a)
+	for _, l := range late {
+		problems = append(problems, o.link(ctx, s, &a, l))
+	}
 	warned, err := printWarnings(s, problems)
 	if err != nil {
 		return err

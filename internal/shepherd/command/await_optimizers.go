@@ -49,19 +49,24 @@ func (o *awaitOptimizersOptions) run(ctx context.Context, s *session, args []str
 	return s.printf("No replica of %s is optimizing.\n", args[0])
 }
 
-// checkOptimizers takes the name of a collection or of an alias.
 func checkOptimizers(ctx context.Context, peers clusterclient.Peers, name string) error {
-	aliases, err := peers.First().Aliases(ctx)
+	name, err := findCollection(ctx, peers, name)
 	if err != nil {
 		return err
+	}
+	return collections.CheckIdle(ctx, peers, name)
+}
+
+// findCollection takes the name of a collection or of an alias.
+func findCollection(ctx context.Context, peers clusterclient.Peers, name string) (string, error) {
+	aliases, err := peers.First().Aliases(ctx)
+	if err != nil {
+		return "", err
 	}
 	name = cmp.Or(aliases[name], name)
 	all, err := peers.First().Collections(ctx)
-	if err != nil {
-		return err
+	if err == nil && !slices.Contains(all, name) {
+		err = wait.Permanent(fmt.Errorf("there is no collection %s; vector inspect lists them", name))
 	}
-	if !slices.Contains(all, name) {
-		return wait.Permanent(fmt.Errorf("there is no collection %s; vector inspect lists them", name))
-	}
-	return collections.CheckIdle(ctx, peers, name)
+	return name, err
 }

@@ -85,6 +85,8 @@ func Root(version string, process Process) *cobra.Command {
 			cmd("rotate", "Replace the server certificate, and optionally the CA", none, &rotateCertificatesOptions{})))
 	group("Application Commands",
 		cmd("apply", "Create and update the collections and aliases of a values file", none, &applyOptions{}),
+		cmd("rebuild-graphs COLLECTION", "Build the graphs of a collection again, with the links of all its payload indexes", one, &rebuildGraphsOptions{}),
+		cmd("limit-fan-out COLLECTION", "Let a peer ask one replica for each shard that it lacks, so that added pods add searches", one, &limitFanOutOptions{}),
 		cmd("token [NAME]", "Print a token that a values file declares, or wait until the tokens have the new API key", optional, &tokenOptions{}),
 		cmd("expire", "Delete the points that are older than their collection's retention", none, &expireOptions{}),
 		cmd("erase", "Delete the points of one subject, check every replica, and record it for restores", none, &eraseOptions{}))

@@ -87,6 +87,9 @@ func (a applications) featureKeeper() *featurecheck.Keeper {
 	if a.role == "" {
 		used = slices.DeleteFunc(used, features.Standby.Is)
 	}
+	if !a.tuning.Enabled {
+		used = slices.DeleteFunc(used, features.SearchTuning.Is)
+	}
 	keeper := featurecheck.NewKeeper(used, a.service.Registerer)
 	keeper.Peers = a.cluster.Peers
 	keeper.Whole = a.whole

@@ -71,6 +71,17 @@ with 1 unless all peers answer, and each replica is Active, has no queued writes
 optimizers.`,
 		`  kubectl shepherd await-optimizers docs`,
 	},
+	"rebuild-graphs": {
+		`A graph has links only for the payload indexes that are older than it, and filters on others miss hits. This changes
+full_scan_threshold by one, so that the servers build all graphs again while they serve. It waits until the writers pause
+and no replica is optimizing, and they may go on when it returns.`,
+		`  kubectl shepherd rebuild-graphs docs`,
+	},
+	"limit-fan-out": {
+		`Sets read_fan_out_factor to 0 and read_fan_out_delay_ms to 2000. Qdrant cannot unset them. It waits until the writers
+pause and no replica is optimizing, and they may go on when it returns.`,
+		`  kubectl shepherd limit-fan-out docs`,
+	},
 	"apply": {
 		`Creates the collections, indexes and aliases of a values file, and updates the settings that can change. It
 deletes no collection. In a release, tend does this by itself.`,

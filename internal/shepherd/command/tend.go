@@ -130,6 +130,7 @@ func (o *tendOptions) features(s *session, peers *connect.Cluster, client *kube.
 		{apps.retention(), !o.loop.DryRun && !o.isStandby()},
 		{apps.tokens(), !o.loop.DryRun},
 		{o.indexMonitor(apps, checks), !o.loop.DryRun},
+		{apps.searchTuner(checks), !o.loop.DryRun},
 		{cancelled, !o.loop.DryRun},
 		{featureService{apps, checks}, !o.loop.DryRun},
 		{apps.writeGate(), o.role != ""},

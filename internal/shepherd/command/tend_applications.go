@@ -17,19 +17,24 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/expiry"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tokens"
 )
 
 // applicationFlags configure the features of the leader that carry out declarations.
 type applicationFlags struct {
 	fileFlags
+	tuningFlags
 	applyEvery, expireEvery time.Duration
+	tuneEvery, quiet        time.Duration
 	tokenReplicas           int
 	consistency             int
 }
 
 func (o *applicationFlags) addFlags(f *flags) {
-	f.include(&o.fileFlags)
+	f.include(&o.fileFlags, &o.tuningFlags)
+	f.duration(&o.tuneEvery, "tune-searches-every", searchtuning.Interval, "interval at which filters and new indexes are looked for")
+	f.quiet(&o.quiet, searchtuning.QuietMinute)
 	f.duration(&o.applyEvery, "apply-every", 30*time.Second, "interval at which the declared collections, aliases and tokens are reconciled")
 	f.duration(&o.expireEvery, "expire-every", time.Hour, "interval at which expired points are deleted")
 	f.IntVar(&o.tokenReplicas, "token-replicas", 1, "replication factor of the collection with the ids of the tokens")
@@ -96,7 +101,7 @@ func (a applications) every(interval time.Duration, name, reason string, unused 
 func (a applications) collections() periodic.Service {
 	return a.every(a.applyEvery, "collections", "Collections", a.declared.Collections.Empty() && a.declared.Aliases.Empty(), &collections.Applier{
 		File: a.declared, Peers: a.whole, Store: a.client, Paired: a.role != "", PeerTimeout: a.settings.PeerTimeout,
-		WriteConsistencyFactor: a.consistency, Report: func(text string) { a.service.Log.Info(text, logfield.In(text)) },
+		WriteConsistencyFactor: a.consistency, Tuning: a.tuning, Report: func(text string) { a.service.Log.Info(text, logfield.In(text)) },
 	})
 }
 

@@ -27,7 +27,7 @@ import (
 
 var patiently = waittest.Poll{Within: within, Every: 200 * time.Millisecond}
 
-// tended is two real servers, and a tend that observes them.
+// tended is real servers, and a tend that observes them.
 type tended struct {
 	busytest.Server
 	t        *testing.T
@@ -40,8 +40,15 @@ type tended struct {
 
 func newTended(t *testing.T) *tended {
 	t.Helper()
+	c := newUntended(t, 2)
+	c.startTend()
+	return c
+}
+
+func newUntended(t *testing.T, servers int, env ...string) *tended {
+	t.Helper()
 	slowtest.Skip(t)
-	c := &tended{t: t, cluster: qdrantprocess.Start(t, 2, qdrantprocess.Options{})}
+	c := &tended{t: t, cluster: qdrantprocess.Start(t, servers, qdrantprocess.Options{Env: env})}
 	c.URL = c.cluster.Servers[0].URL()
 	for _, server := range c.cluster.Servers {
 		view, err := clusterapi.New(server.URL(), "").Cluster(t.Context())
@@ -49,7 +56,6 @@ func newTended(t *testing.T) *tended {
 		c.peers = append(c.peers, view.PeerID)
 	}
 	c.release = shepherdtest.OfPeers(c.peers)
-	c.startTend()
 	return c
 }
 

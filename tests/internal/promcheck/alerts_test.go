@@ -462,6 +462,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_red_replicas", `, collection="words"`, "_x20 1x69")},
 		silent: []string{tend("shepherd_red_replicas", `, collection="words"`, "1x3 stale")},
 	},
+	"ShepherdGraphsLackLinks": {
+		fires:  []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x90")},
+		silent: []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x30 stale")},
+	},
 	"ShepherdCollectionNotIndexed": {
 		fires:  []string{tend("shepherd_unindexed_vectors", `, collection="words"`, "_x20 100000x69")},
 		silent: []string{tend("shepherd_unindexed_vectors", `, collection="words"`, "100000x10 stale")},

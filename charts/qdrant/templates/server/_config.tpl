@@ -137,7 +137,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "service.http_keep_alive_timeout_sec" $keepAlive)
   (list "service.enable_cors" $v.server.cors)
   (list "service.enable_static_content" $v.server.dashboard)
-  (list "service.slow_query_secs" $v.server.slowQuerySecs)
+  (list "service.slow_query_secs" (and (kindIs "invalid" $v.server.slowQuerySecs) $v.searchTuning.enabled $v.shepherd.enabled | ternary 0 $v.server.slowQuerySecs))
   (list "service.enable_tls" $tls)
   (list "service.enforce_internal_auth" $v.auth.enforceInternal)
   (list "tls.cert" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.certKey) nil))

@@ -78,6 +78,15 @@ spec:
             - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: {{ quote . }}}
             {{- end }}
             {{- end }}
+            {{- if .Values.searchTuning.enabled }}
+            - {name: SHEPHERD_SEARCH_TUNING, value: "true"}
+            {{- with .Values.searchTuning.except }}
+            - {name: SHEPHERD_SEARCH_TUNING_EXCEPT, value: {{ join "," . | quote }}}
+            {{- end }}
+            {{- if .Values.autoscaling.enabled }}
+            - {name: SHEPHERD_MOST_PODS, value: {{ int .Values.autoscaling.maxReplicas | quote }}}
+            {{- end }}
+            {{- end }}
             {{- with .Values.rebalance }}
             - {name: SHEPHERD_STRATEGY, value: {{ .strategy | quote }}}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: {{ .maxConcurrentTransfers | quote }}}

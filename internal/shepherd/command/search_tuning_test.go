@@ -1,0 +1,306 @@
+package command_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/slo"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
+)
+
+const (
+	teamPoints = 3000
+	// threshold is so low that a filter of a tenth uses the graph.
+	threshold = 10
+	byTeam    = `{"must": {"key": "team", "match": {"value": "t3"}}}`
+)
+
+// tuned is a release whose tend tunes searches, and finds two seconds without a write enough.
+type tuned struct {
+	*tended
+	peer *clusterapi.Client
+}
+
+func newTuned(t *testing.T, servers int) tuned {
+	t.Helper()
+	c := newUntended(t, servers, "QDRANT__SERVICE__SLOW_QUERY_SECS=0")
+	c.release.Env["SHEPHERD_SEARCH_TUNING"] = "true"
+	c.release.Env["SHEPHERD_TUNE_SEARCHES_EVERY"] = "1s"
+	c.release.Env["SHEPHERD_QUIET_FOR"] = "2s"
+	return tuned{c, clusterapi.New(c.URL, "")}
+}
+
+func (c tuned) begin() {
+	c.startTend()
+	patiently.EventuallyTrue(c.t, "tend's first look", func() bool {
+		begun, _ := c.peer.Metadata(c.t.Context(), "shepherd-search-tuning-v1")
+		return begun != ""
+	})
+}
+
+func randomVector() (vector [16]float32) {
+	for i := range vector {
+		vector[i] = float32(rand.NormFloat64())
+	}
+	return vector
+}
+
+// load makes a collection of ten teams, and waits for its graph.
+func (c tuned) load(name string, earlyIndexes ...string) {
+	c.Call(c.t, "PUT", "/collections/"+name+"?timeout=120", fmt.Sprintf(`{"vectors": {"size": 16, "distance": "Cosine"}, "shard_number": 1,
+		"replication_factor": %d, "hnsw_config": {"m": 8, "ef_construct": 64, "full_scan_threshold": %d}, "wal_config": {"wal_capacity_mb": 1},
+		"optimizers_config": {"default_segment_number": 1, "indexing_threshold": 10, "vacuum_min_vector_number": 100, "deleted_threshold": 0.02}}`,
+		len(c.peers), threshold))
+	for _, field := range earlyIndexes {
+		c.index(name, field)
+	}
+	points := make([]clusterapi.Object, teamPoints)
+	for id := range points {
+		payload := clusterapi.Object{"team": fmt.Sprint("t", id%10), "mixed": "a", "price": float64(id) / 4, "meta": clusterapi.Object{"year": id % 10}}
+		points[id] = clusterapi.Object{"id": id, "vector": randomVector(), "payload": payload}
+	}
+	points[teamPoints-1]["payload"].(clusterapi.Object)["mixed"] = 7
+	require.NoError(c.t, c.peer.Upsert(c.t.Context(), name, points...))
+	patiently.EventuallyTrue(c.t, "the graph of "+name, func() bool { return c.describe(name).Indexed >= teamPoints })
+	c.run("await-optimizers", name)
+}
+
+func (c tuned) index(name, field string) {
+	require.NoError(c.t, c.peer.CreateIndex(c.t.Context(), name, field, "keyword"))
+}
+
+func (c tuned) describe(name string) clusterapi.Description {
+	described, err := c.peer.Describe(c.t.Context(), name)
+	require.NoError(c.t, err)
+	return described
+}
+
+func (c tuned) threshold(name string) int {
+	return collectionconfig.Number(c.describe(name).Config.Child("hnsw_config")["full_scan_threshold"])
+}
+
+// recall searches through the last peer, which is not the only one whose list tend reads.
+func (c tuned) recall(name, filter string) float64 {
+	searches := declaration.Objectives{EF: 64}
+	require.NoError(c.t, json.Unmarshal([]byte(filter), &searches.Filter))
+	last := clusterapi.New(c.cluster.Servers[len(c.peers)-1].URL(), "")
+	recall, err := slo.Recall(c.t.Context(), last, name, c.describe(name), searches, 50)
+	require.NoError(c.t, err)
+	return recall
+}
+
+func (c tuned) awaitRecall(name, filter string) {
+	c.t.Helper()
+	patiently.EventuallyTrue(c.t, "the right hits in "+name, func() bool { return c.threshold(name) != threshold && c.recall(name, filter) >= 0.95 })
+}
+
+func (c tuned) awaitNote(pattern string) {
+	c.t.Helper()
+	patiently.Eventually(c.t, "a note "+pattern, func(context.Context) error {
+		if status := c.run("status"); !strings.Contains(strings.Join(strings.Fields(status), " "), pattern) {
+			return errors.New(status)
+		}
+		return nil
+	})
+}
+
+func (c tuned) declare(text string) string {
+	path := filepath.Join(c.t.TempDir(), "values.yaml")
+	require.NoError(c.t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func TestFilteredSearchesBecomeRight(t *testing.T) {
+	c := newTuned(t, 2)
+	c.release.Env["SHEPHERD_SEARCH_TUNING_EXCEPT"] = "exempt"
+	c.release.Env["SHEPHERD_FILE"] = c.declare("collections: {declared: {config: {vectors: {size: 16}}}}")
+	for _, name := range []string{"older", "declared", "exempt", "absent", "late"} {
+		c.load(name)
+	}
+	c.index("older", "team")
+	c.begin()
+	c.load("early", "team")
+	c.stopTend()
+	c.load("unseen")
+	c.index("unseen", "team")
+	c.index("late", "team")
+	for _, name := range []string{"older", "declared", "exempt", "absent", "late", "unseen"} {
+		require.Less(t, c.recall(name, byTeam), 0.8, name)
+	}
+	c.startTend()
+
+	for _, name := range []string{"absent", "late", "unseen"} {
+		c.awaitRecall(name, byTeam)
+	}
+	c.awaitNote(`declared is filtered by "team", which gets no index: the collection is declared`)
+	for _, name := range []string{"older", "declared", "exempt", "early"} {
+		assert.Equal(t, threshold, c.threshold(name), name)
+		assert.Equal(t, name == "older" || name == "early", len(c.describe(name).Schema) > 0, name)
+	}
+	assert.GreaterOrEqual(t, c.recall("early", byTeam), 0.95)
+	c.run("rebuild-graphs", "older")
+	c.awaitRecall("older", byTeam)
+
+	t.Log("other types, and what is declined")
+	require.NoError(t, c.peer.DeleteIndex(t.Context(), "absent", "team"))
+	for note, condition := range map[string]string{
+		`"team", which gets no index: somebody has deleted`:      `"key": "team", "match": {"value": "t3"}`,
+		`"mixed", which gets no index: point 2999 has a value`:   `"key": "mixed", "match": {"value": "a"}`,
+		`"typo", which gets no index: no point has`:              `"key": "typo", "match": {"value": "a"}`,
+		`"title", which gets no index: an index of the type tex`: `"key": "title", "match": {"text": "a"}`,
+	} {
+		patiently.EventuallyTrue(t, note, func() bool {
+			c.Call(t, "POST", "/collections/absent/points/query", `{"query": 1, "filter": {"must": {`+condition+`}}}`)
+			return strings.Contains(strings.Join(strings.Fields(c.run("status")), " "), note)
+		})
+	}
+	const byNumbers = `{"should": [{"key": "price", "range": {"lt": 40}}, {"key": "meta.year", "match": {"value": 3}}]}`
+	patiently.EventuallyTrue(t, "the indexes of the numbers", func() bool {
+		c.recall("absent", byNumbers)
+		return len(c.describe("absent").Schema) == 2
+	})
+	assert.Regexp(t, `meta.year:map.*range:false type:integer\] price:map.*type:float`, fmt.Sprint(c.describe("absent").Indexes()))
+	assert.Equal(t, threshold+1, c.threshold("late"), "it is rebuilt once")
+}
+
+// burstWriter updates and deletes points, and remembers the version of each that is left.
+type burstWriter struct {
+	tuned
+	versions map[uint64]int
+}
+
+func (w burstWriter) burst(ctx context.Context, version int) {
+	for range 10 {
+		var updated, deleted []clusterapi.PointID
+		var points []clusterapi.Object
+		for i, id := range rand.Perm(teamPoints)[:90] {
+			_, exists := w.versions[uint64(id)]
+			switch w.versions[uint64(id)] = version; {
+			case !exists || i%3 == 0:
+				points = append(points, clusterapi.Object{"id": id, "vector": randomVector(), "payload": clusterapi.Object{"v": version}})
+			case i%3 == 1:
+				updated = append(updated, clusterapi.NumID(uint64(id)))
+			default:
+				deleted = append(deleted, clusterapi.NumID(uint64(id)))
+				delete(w.versions, uint64(id))
+			}
+		}
+		update, _ := json.Marshal(clusterapi.Object{"points": updated, "payload": clusterapi.Object{"v": version}})
+		assert.NoError(w.t, w.peer.Upsert(ctx, "docs", points...))
+		w.Call(w.t, "POST", "/collections/docs/points/payload?wait=true", string(update))
+		assert.NoError(w.t, w.peer.DeletePoints(ctx, "docs", nil, deleted))
+	}
+}
+
+func TestRebuildsBesideBurstsUndoNoWrite(t *testing.T) {
+	c := newTuned(t, 3)
+	c.release.Env["SHEPHERD_QUIET_FOR"] = "1s"
+	c.load("docs")
+	c.begin()
+	w := burstWriter{c, map[uint64]int{}}
+	for id := range uint64(teamPoints) {
+		w.versions[id] = 0
+	}
+	writing, stop := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		// Some pauses are too short, and others end around the time of a change.
+		for version := 1; wait.Sleep(writing, rand.N(5*time.Second)) == nil; version++ {
+			w.burst(t.Context(), version)
+		}
+	})
+	for i := range 20 {
+		before := c.threshold("docs")
+		c.index("docs", fmt.Sprint("field", i))
+		patiently.EventuallyTrue(t, fmt.Sprint("rebuild ", i), func() bool { return c.threshold("docs") != before })
+	}
+	stop()
+	writer.Wait()
+	c.run("await-optimizers", "docs")
+	for _, server := range c.cluster.Servers {
+		page, err := clusterapi.New(server.URL(), "").ScrollReplica(t.Context(), "docs", 0, clusterapi.ScrollRequest{Limit: teamPoints, WithPayload: true})
+		require.NoError(t, err)
+		stored := map[uint64]int{}
+		for _, point := range page.Points {
+			stored[point.ID.Num] = collectionconfig.Number(string(point.Payload["v"]))
+		}
+		assert.Equal(t, w.versions, stored, server.Name)
+	}
+}
+
+func TestABusyCollectionWaitsForItsChanges(t *testing.T) {
+	c := newTuned(t, 2)
+	c.release.Env["SHEPHERD_QUIET_FOR"] = "1h"
+	c.release.Env["SHEPHERD_MOST_PODS"] = "10"
+	c.release.Env["SHEPHERD_FILE"] = c.declare(`collections: {own: {config: {vectors: {}, read_fan_out_factor: 1}}, declared: {config: {vectors: {}}}}`)
+	c.load("docs")
+	c.begin()
+	c.Call(t, "PUT", "/collections/empty?timeout=120", `{}`)
+	c.index("docs", "team")
+	fanOut := func(name string) string {
+		params := c.describe(name).Config.Child("params")
+		return fmt.Sprint(params["read_fan_out_factor"], " ", params["read_fan_out_delay_ms"])
+	}
+	c.awaitNote("it takes writes; or pause the writers for a moment, and run shepherd rebuild-graphs docs")
+	c.awaitNote("run shepherd limit-fan-out docs")
+	late := func() float64 { return c.metric(`shepherd_late_index_timestamp_seconds{collection="docs"}`) }
+	patiently.EventuallyTrue(t, "the metric of the alert", func() bool { return late() > 0 })
+	patiently.EventuallyTrue(t, "the settings of the collections without a write", func() bool {
+		names, _ := c.peer.Collections(t.Context())
+		return slices.Contains(names, "own") && fanOut("empty") == "0 2000" && fanOut("declared") == "0 2000" && fanOut("own") == "1 <nil>"
+	})
+	assert.Equal(t, "<nil> <nil>", fanOut("docs"))
+	assert.Equal(t, threshold, c.threshold("docs"))
+
+	c.run("limit-fan-out", "docs", "--quiet-for=1s")
+	c.run("rebuild-graphs", "docs", "--quiet-for=1s")
+	c.awaitRecall("docs", byTeam)
+	patiently.EventuallyTrue(t, "the end of the notes and the alert", func() bool { return late() == 0 && !strings.Contains(c.run("status"), "SearchTuning") })
+	assert.Equal(t, "0 2000", fanOut("docs"))
+}
+
+func TestApplyLinksALateIndex(t *testing.T) {
+	c := newTuned(t, 2)
+	c.load("allowed")
+	c.load("other")
+	file := c.declare(fmt.Sprintf(`collections: {allowed: {allowRebuild: true, indexes: {team: keyword}, config: {hnsw_config: {full_scan_threshold: %d}}},
+  other: {indexes: {team: keyword}}}`, threshold))
+	code, out, said := c.release.RunWith(t.Context(), c.dial, "apply", "-f", file)
+	require.Zero(t, code, said)
+	assert.Contains(t, out, `collection allowed: rebuild the graphs for the indexes of ["team"]`)
+	assert.Contains(t, said, `warning: collections.other: its graphs lack the links of the indexes of ["team"]`)
+	c.awaitRecall("allowed", byTeam)
+	assert.Equal(t, threshold, c.threshold("other"))
+	assert.Contains(t, c.run("apply", "-f", file), "The cluster matches the file.")
+}
+
+func TestARebuildOutlastsARestart(t *testing.T) {
+	c := newTuned(t, 1)
+	c.load("docs")
+	c.begin()
+	c.index("docs", "team")
+	waittest.Poll{Within: within, Every: time.Millisecond}.EventuallyTrue(t, "the rebuild", func() bool { return c.threshold("docs") != threshold })
+	c.cluster.Servers[0].Kill()
+	require.NoError(t, c.cluster.Servers[0].Start(t.Context()))
+	require.NoError(t, c.cluster.AwaitReady(t.Context()))
+	c.awaitRecall("docs", byTeam)
+}

@@ -1,0 +1,124 @@
+package searchtuning
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+)
+
+func TestWhichFieldGetsAnIndex(t *testing.T) {
+	t.Parallel()
+	keyword := []string{"keyword"}
+	added := func(n int) texts {
+		fields := texts{}
+		for i := range n {
+			fields[fmt.Sprint(i)] = "bool"
+		}
+		return fields
+	}
+	for want, c := range map[string]candidate{
+		"type:keyword":               {"f", keyword, false, -1, added(7), record{}},
+		"range:false type:integer":   {"f", []string{"integer"}, false, 2, nil, record{Indexes: texts{"other": "bool"}}},
+		"type:float":                 {"f", []string{"float", "integer"}, false, -1, nil, record{}},
+		"its index does not fit":     {"f", keyword, false, -1, nil, record{Indexes: texts{"f": ""}}},
+		"the collection is declared": {"f", keyword, true, -1, nil, record{}},
+		"somebody has deleted":       {"f", keyword, false, -1, nil, record{Deleted: []string{"f"}}},
+		"deleted its index":          {"0", keyword, false, -1, added(1), record{}},
+		"text can change":            {"f", []string{"text"}, false, -1, nil, record{}},
+		"keyword or text can change": {"f", []string{"keyword", "text"}, false, -1, nil, record{}},
+		"datetime can change":        {"f", []string{"datetime"}, false, -1, nil, record{}},
+		"added 8 indexes":            {"f", keyword, false, -1, added(8), record{}},
+		"max_payload_index_count":    {"f", keyword, false, 0, nil, record{}},
+	} {
+		assert.Contains(t, fmt.Sprint(c.schema()), want)
+	}
+}
+
+func TestWhenAChangeIsSent(t *testing.T) {
+	t.Parallel()
+	type count = clusterapi.OptimizationCount
+	for name, c := range map[string]struct {
+		now               activity
+		longAgo, rebuilds bool
+		count
+		want string
+	}{
+		"quiet":                {now: activity{applied: "1"}, longAgo: true, rebuilds: true},
+		"not for long":         {now: activity{applied: "1"}, want: "it takes writes"},
+		"written just now":     {now: activity{applied: "2"}, longAgo: true, want: "it takes writes"},
+		"never written":        {now: activity{applied: "0", unwritten: true}},
+		"a transfer":           {now: activity{applied: "1", unwritten: true, unsettled: "moving"}, longAgo: true, want: "moving"},
+		"optimizing":           {now: activity{applied: "1"}, longAgo: true, count: count{Running: 1}, want: "a replica is optimizing"},
+		"due":                  {now: activity{applied: "1"}, longAgo: true, count: count{Queued: 1}},
+		"due before a rebuild": {now: activity{applied: "1"}, longAgo: true, rebuilds: true, count: count{Queued: 1}, want: errAsleep.Error()},
+	} {
+		err := errors.Join(checkStill(c.now, "1", c.longAgo), checkIdle(c.count, c.rebuilds))
+		if c.want == "" {
+			assert.NoError(t, err, name)
+		} else {
+			assert.EqualError(t, err, c.want, name)
+		}
+	}
+}
+
+func TestActivity(t *testing.T) {
+	t.Parallel()
+	of := func(started int64, replicas ...clusterapi.Replica) activity {
+		return activities([]clusterapi.State{{Started: time.Unix(started, 0), Collections: []clusterapi.CollectionState{{Name: "c", Replicas: replicas}}}})["c"]
+	}
+	replica := func(applied uint64, points int) clusterapi.Replica {
+		return clusterapi.Replica{Local: true, State: clusterapi.Active, Applied: applied, Points: points}
+	}
+	assert.True(t, of(1, replica(1, 0)).unwritten)
+	assert.False(t, of(1, replica(1, 5)).unwritten, "after a restart")
+	assert.False(t, of(1, replica(9, 0), replica(1, 0)).unwritten, "all points are deleted")
+	assert.NotEqual(t, of(1, replica(1, 5)).applied, of(2, replica(1, 5)).applied, "writes may have come before a restart")
+	assert.NotEmpty(t, of(1, replica(1, 0), clusterapi.Replica{State: clusterapi.Dead}).unsettled)
+}
+
+func TestRoom(t *testing.T) {
+	t.Parallel()
+	limits := clusterapi.Quotas{Enabled: true, Memory: 80, Disk: 90}
+	assert.NoError(t, room{limits, clusterapi.QuotaUsage{Memory: 74, Disk: 84}, 600, 1000}.check(10))
+	assert.NoError(t, room{usage: clusterapi.QuotaUsage{Memory: 99}}.check(10), "no limit is known")
+	assert.ErrorContains(t, room{limits, clusterapi.QuotaUsage{Memory: 75}, 0, 0}.check(1), "memory")
+	assert.ErrorContains(t, room{limits, clusterapi.QuotaUsage{Disk: 85}, 0, 0}.check(1), "disk")
+	assert.ErrorContains(t, room{maps: 700, mostMaps: 1000}.check(10), "vm.max_map_count")
+	assert.Equal(t, 7, gauge(openMaps, []byte("# HELP process_open_mmaps 1\nqdrant_process_open_mmaps 7\n")))
+}
+
+func TestWrongFiltersKeepNoRightOneOut(t *testing.T) {
+	t.Parallel()
+	var wishes []*wish
+	add := func(field string) {
+		wishes = withWish(wishes, clusterapi.UnindexedField{Field: field, Types: []string{"keyword"}}, time.Now())
+	}
+	for i := range 100 {
+		add(fmt.Sprint(i))
+		wishes[len(wishes)-1].indexType = "keyword"
+	}
+	wishes[3].misfit = errors.New("no point has it")
+	add("team")
+	add("team")
+	assert.Len(t, wishes, mostWishes)
+	assert.Equal(t, mostWishes-1, slices.IndexFunc(wishes, func(w *wish) bool { return w.field == "team" }))
+}
+
+func TestWhoGetsALimitOnTheFanOut(t *testing.T) {
+	t.Parallel()
+	scope, none := Scope{Enabled: true, Except: []string{"exempt"}}, declaration.Collection{}
+	assert.True(t, scope.LimitsFanOut("docs", none, 3, 4))
+	assert.False(t, scope.LimitsFanOut("docs", none, 3, 3))
+	scope.MostPods = 10
+	assert.True(t, scope.LimitsFanOut("docs", none, 3, 3))
+	assert.False(t, scope.LimitsFanOut("exempt", none, 3, 3))
+	assert.False(t, scope.LimitsFanOut("docs", declaration.Collection{Config: clusterapi.Object{"read_fan_out_factor": 1}}, 3, 3))
+	assert.False(t, Scope{}.LimitsFanOut("docs", none, 1, 3))
+}

@@ -1,0 +1,80 @@
+package searchtuning
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+)
+
+// This file decides which index a field gets. With an index of the type of all its values, every filter keeps the same points
+// as without one, except a range of dates over numbers. With other values, `except` loses numbers under a keyword index, and a match
+// of 3 gains 3.0 under an integer index (lib/segment/src/index/field_index/utils.rs).
+
+const (
+	mostAdded = 8
+	// longestKeyword keeps whole documents out of the servers' memory.
+	longestKeyword = 1024
+)
+
+// schemas has the index for each list of types that a server proposes. That of a match of integers leaves ranges to the payload.
+var schemas = map[string]clusterapi.Object{
+	"keyword":       {"type": "keyword"},
+	"integer":       {"type": "integer", "lookup": true, "range": false},
+	"float integer": {"type": "float"},
+	"bool":          {"type": "bool"},
+}
+
+// needsAnyIndex is true for a condition such as is_empty, which says nothing about the values, and gains no links.
+func needsAnyIndex(proposed []string) bool {
+	return slices.Contains(proposed, "geo") && slices.Contains(proposed, "bool")
+}
+
+// candidate has all that the decision about a field depends on, before its values are read.
+type candidate struct {
+	field    string
+	proposed []string
+	declared bool
+	// mostIndexes is the limit of strict mode, or -1.
+	mostIndexes int
+	added       map[string]string
+	record
+}
+
+// schema returns the index to create, or why there is none.
+func (c candidate) schema() (clusterapi.Object, error) {
+	_, indexed := c.Indexes[c.field]
+	schema := schemas[strings.Join(c.proposed, " ")]
+	switch {
+	case indexed:
+		return nil, fmt.Errorf("its index does not fit the filter, which needs one of the type %s; replace it", strings.Join(c.proposed, " or "))
+	case c.declared:
+		return nil, fmt.Errorf("the collection is declared; add one of the type %s to its indexes", strings.Join(c.proposed, " or "))
+	case slices.Contains(c.Deleted, c.field) || c.added[c.field] != "":
+		return nil, errors.New("somebody has deleted its index; create it again if the filter stays")
+	case schema == nil:
+		return nil, fmt.Errorf("an index of the type %s can change what matches; create it if you agree", strings.Join(c.proposed, " or "))
+	case len(c.added) >= mostAdded:
+		return nil, fmt.Errorf("shepherd has added %d indexes already; create this one if you need it", mostAdded)
+	case c.mostIndexes >= 0 && len(c.Indexes) >= c.mostIndexes:
+		return nil, errors.New("strict mode allows no further index; raise max_payload_index_count")
+	}
+	return schema, nil
+}
+
+// fits reports whether an index of a type treats a value as the payload does.
+func fits(indexType, value any) bool {
+	switch value := value.(type) {
+	case string:
+		return indexType == "keyword" && len(value) <= longestKeyword
+	case bool:
+		return indexType == "bool"
+	case json.Number:
+		_, err := value.Int64()
+		return indexType == "float" || indexType == "integer" && err == nil
+	}
+	return false
+}
