@@ -36,11 +36,19 @@ guard: {enabled: true}
 # A dead node costs seconds, however many collections are written to, and a pod that has lost its power is recovered.
 nodeFailure: {enabled: true}
 
-# A peer that falls further behind gets a snapshot of the consensus, which can block it for a minute while many replicas
-# recover. Those of 300 collections take about 5,000 entries, and the server keeps 128.
+# A pod that returns with a backlog stalls no writes.
+recovery: {bySidecar: true}
+
+# Filters get their indexes and graphs their links, and added pods add searches.
+searchTuning: {enabled: true}
+
 config:
   cluster:
+    # A peer that falls further behind gets a snapshot of the consensus, which can block it for a minute while many replicas
+    # recover. Those of 300 collections take about 5,000 entries, and the server keeps 128.
     consensus: {compact_wal_entries: 10000}
+    # The server never drops a second connection to a node that has died, and a request on it waits for a minute.
+    p2p: {connection_pool_size: 1}
 
 collection:
   # Each of three peers has every shard, and asks no other peer.

@@ -56,6 +56,9 @@ func (s *partition) cutUnderWrites(how cut, query string) {
 	s.began = time.Now()
 }
 
+// twoConnections is the server's own number, without which cutWithWritesInFlight cannot arrange its scene.
+var twoConnections = setup{values: "config: {cluster: {p2p: {connection_pool_size: 2}}}"}
+
 // cutWithWritesInFlight lets only b answer one write, and only c the next. A server has two connections to each peer, and takes
 // the one with fewer requests. Those to the leader also carry the consensus, so the first write is held up on its way to c.
 func (s *partition) cutWithWritesInFlight(how cut) {
@@ -216,7 +219,7 @@ func TestRefusedConnectionsWithMediumOrdering(t *testing.T) {
 }
 
 func TestACutPortWithTwoWritesInFlight(t *testing.T) {
-	s := startPartition(t, setup{}, 1)
+	s := startPartition(t, twoConnections, 1)
 	s.cutWithWritesInFlight(portDropped)
 	s.awaitFence()
 	assert.Less(t, s.window(), loneWindow)

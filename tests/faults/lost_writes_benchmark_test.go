@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -21,7 +22,11 @@ func BenchmarkLostWrites(b *testing.B) {
 		{"dropped_medium", func(s *partition) { s.cutUnderWrites(dropped, medium) }},
 		{"lossy_medium", func(s *partition) { s.cutUnderWrites(lossy(60), medium) }},
 	} {
-		b.Run(fault.name+"/default", func(b *testing.B) { measureLostWrites(b, setup{}, fault.cut) })
+		var ours setup
+		if strings.HasSuffix(fault.name, "in_flight") {
+			ours = twoConnections
+		}
+		b.Run(fault.name+"/default", func(b *testing.B) { measureLostWrites(b, ours, fault.cut) })
 		b.Run(fault.name+"/plain", func(b *testing.B) { measureLostWrites(b, setup{plain: true}, fault.cut) })
 	}
 }

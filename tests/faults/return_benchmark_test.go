@@ -15,9 +15,7 @@ import (
 
 // BenchmarkReturn measures what a pod that returns costs a client that never retries, until all replicas are Active.
 func BenchmarkReturn(b *testing.B) {
-	for name, with := range map[string]setup{
-		"default": {disk: true}, "remedies": {disk: true, values: bySidecar + oneConnection}, "plain": {disk: true, plain: true},
-	} {
+	for name, with := range map[string]setup{"default": {disk: true}, "plain": {disk: true, plain: true}} {
 		for _, rate := range []float64{20, 300, 600, 1000} {
 			b.Run(fmt.Sprintf("away_%.0f/%s", rate, name), func(b *testing.B) { measureAbsence(b, with, rate) })
 		}

@@ -21,12 +21,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 )
 
-const (
-	padded = "padded the WAL"
-	// bySidecar and oneConnection are the remedies for the two stalls at a return, as lines of values.
-	bySidecar     = "recovery: {bySidecar: true}\n"
-	oneConnection = "config: {cluster: {p2p: {connection_pool_size: 1}}}\n"
-)
+const padded = "padded the WAL"
 
 // createWithLog makes a collection of three shards whose WAL has Qdrant's own size.
 func (r *release) createWithLog(name string, dimensions int) {
@@ -71,7 +66,7 @@ func (p *pod) load(collection string, dimensions, requests, pointsOfEach int) {
 }
 
 func TestAReturnWithALargeBacklogStallsNoWrite(t *testing.T) {
-	r := startRelease(t, setup{production: true, disk: true, values: bySidecar})
+	r := startRelease(t, setup{production: true, disk: true})
 	r.createWithLog("docs", 16)
 	away, others := r.pods[2], r.pods[:2]
 	writer := r.startLedger(ledger.Config{
@@ -154,7 +149,7 @@ func (r *release) letANodeDieAndReturn() (s nodeScene) {
 }
 
 func TestAReturnAtAnotherAddressMeetsNoDeadConnection(t *testing.T) {
-	r := startRelease(t, setup{values: bySidecar + oneConnection + manySmallCollections.values})
+	r := startRelease(t, manySmallCollections)
 	s := r.letANodeDieAndReturn()
 	assert.Zero(t, s.back.Outage)
 	const timeoutOfADeadConnection = 62 * time.Second
@@ -163,7 +158,7 @@ func TestAReturnAtAnotherAddressMeetsNoDeadConnection(t *testing.T) {
 }
 
 func TestNoReplicaStaysDead(t *testing.T) {
-	r := startRelease(t, setup{values: bySidecar})
+	r := startRelease(t, setup{})
 	r.create("docs", 3, 3, 2)
 	p := r.pods[2]
 	writer := r.write("docs", weak, 20, r.pods[:2]...)
@@ -200,7 +195,7 @@ func TestNoReplicaStaysDead(t *testing.T) {
 }
 
 func TestEachShardKeyGetsItsOwnPad(t *testing.T) {
-	r := startRelease(t, setup{production: true, values: bySidecar + "server: {maxRequestSizeMb: 1}\nstrictMode: {unindexedFilteringUpdate: false}"})
+	r := startRelease(t, setup{production: true, values: "server: {maxRequestSizeMb: 1}\nstrictMode: {unindexedFilteringUpdate: false}"})
 	first, away := r.pods[0], r.pods[2]
 	require.NoError(t, first.CreateCollection(t.Context(), "docs", clusterapi.Object{
 		"vectors": clusterapi.Object{"size": 2, "distance": "Dot"}, "sharding_method": "custom", "wal_config": clusterapi.Object{"wal_capacity_mb": 32},
@@ -233,7 +228,7 @@ func TestEachShardKeyGetsItsOwnPad(t *testing.T) {
 
 // A pad advances the returning peer's clock on the sources, and only that clock shows that its replica is ahead.
 func TestAPadHidesNoWriteThatOnlyTheReturningReplicaHas(t *testing.T) {
-	r := startRelease(t, setup{production: true, withoutTend: true, values: bySidecar + "fence: {enabled: false}"})
+	r := startRelease(t, setup{production: true, withoutTend: true, values: "fence: {enabled: false}"})
 	r.createWithLog("docs", 16)
 	away, others := r.pods[2], r.pods[:2]
 	r.lead(others[0])

@@ -17,7 +17,7 @@ func TestEitherTheServerOrItsSidecarRecovers(t *testing.T) {
 		bySidecar bool
 	}
 	each(t, map[string]outcome{
-		"turned on":        {bySidecar: true},
+		"production":       {bySidecar: true},
 		"deltas":           {values: "config: {storage: {shard_transfer_method: wal_delta}}", bySidecar: true},
 		"declined":         {values: "{recovery: {bySidecar: false}, performance: {incomingShardTransfersLimit: 2}}"},
 		"another method":   {values: "config: {storage: {shard_transfer_method: stream_records}}"},
@@ -25,7 +25,7 @@ func TestEitherTheServerOrItsSidecarRecovers(t *testing.T) {
 		"a later version":  {values: `image: {tag: v1.20.0-unprivileged, allowUntestedMinor: "1.20"}`},
 		"without shepherd": {values: "{shepherd: {enabled: false}, guard: {enabled: false}, autoscaling: {enabled: false, searchReplicas: {enabled: false}}}"},
 	}, func(t *testing.T, c outcome) {
-		o := chart.Render(t, c.values, chart.Scenario("values-prod.yaml"), chart.Below("recovery: {bySidecar: true}"))
+		o := chart.Render(t, c.values, chart.Scenario("values-prod.yaml"))
 		limit := env(o.Server(t), "QDRANT__STORAGE__PERFORMANCE__INCOMING_SHARD_TRANSFERS_LIMIT")
 		assert.Equal(t, c.bySidecar, limit != nil && limit.Value == "0")
 		flagged := false
@@ -44,6 +44,6 @@ func TestALimitOfIncomingTransfersIsRefusedBesideTheSidecar(t *testing.T) {
 		"config":     "config: {storage: {performance: {incoming_shard_transfers_limit: 2}}}",
 		"a variable": `extraEnv: [{name: QDRANT__STORAGE__PERFORMANCE__INCOMING_SHARD_TRANSFERS_LIMIT, value: "2"}]`,
 	}, func(t *testing.T, values string) {
-		assert.ErrorContains(t, chart.RenderErr(t, values, chart.Scenario("values-prod.yaml"), chart.Below("recovery: {bySidecar: true}")), "set recovery.bySidecar=false")
+		assert.ErrorContains(t, chart.RenderErr(t, values, chart.Scenario("values-prod.yaml")), "set recovery.bySidecar=false")
 	})
 }

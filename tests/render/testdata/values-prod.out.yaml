@@ -29,6 +29,7 @@ data:
         tick_period_ms: 50
       enabled: true
       p2p:
+        connection_pool_size: 1
         enable_tls: false
         port: 6335
     log_level: INFO
@@ -51,6 +52,7 @@ data:
       max_request_size_mb: 32
       max_workers: 0
       metrics_port: 6336
+      slow_query_secs: 0
     storage:
       collection:
         replication_factor: 3
@@ -209,6 +211,8 @@ spec:
             - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: "3"}
             - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
             - {name: SHEPHERD_SEARCH_REPLICAS_MEMORY, value: "16Gi"}
+            - {name: SHEPHERD_SEARCH_TUNING, value: "true"}
+            - {name: SHEPHERD_MOST_PODS, value: "10"}
             - {name: SHEPHERD_STRATEGY, value: "count"}
             - {name: SHEPHERD_MAX_CONCURRENT_TRANSFERS, value: "2"}
             - {name: SHEPHERD_READ_NODES, value: "false"}
@@ -1635,6 +1639,21 @@ spec:
         expr: max by (namespace, job, collection) (shepherd_unindexed_vectors{namespace="qdrant-test",
           job="q-shepherd"}) > 0
         for: 30m
+        labels:
+          severity: warning
+      - alert: ShepherdGraphsLackLinks
+        annotations:
+          description: For {{ $value | humanizeDuration }}, its graphs have lacked the
+            links of a payload index. tend has neither found a minute without writes to
+            rebuild them, nor measured a recall of 0.95.
+          runbook: Pause the writers for a moment, and run /shepherd rebuild-graphs {{
+            $labels.collection }}. They may go on when it returns.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdGraphsLackLinks.md
+          summary: Filtered searches in collection {{ $labels.collection }} can miss most
+            hits
+        expr: time() - min by (namespace, job, collection) (shepherd_late_index_timestamp_seconds{namespace="qdrant-test",
+          job="q-shepherd"}) > 3600
+        for: 1m
         labels:
           severity: warning
       - alert: ShepherdCollectionRed
@@ -3408,7 +3427,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: c7c3988e4e10567dbaf80a923bfa891fa7ce41854bc2fd6f60b1cdead8984a2b
+        checksum/config: 80a6235b507ec8c635e45dcf918c27ca5f5607f7d33694e5d38ff0a8a22a6f4f
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3486,7 +3505,7 @@ spec:
           imagePullPolicy: IfNotPresent
           # A native sidecar starts before the server and ends after it, so it handles every stop.
           restartPolicy: Always
-          args: [watch]
+          args: [watch, --recover]
           env:
             - {name: SHEPHERD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
@@ -3515,6 +3534,7 @@ spec:
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
             - {name: SHEPHERD_SERVER_FILES, value: /qdrant/init}
             - {name: SHEPHERD_FENCE_ALONE_FOR, value: 19s}
+            - {name: SHEPHERD_MAX_REQUEST_SIZE_MB, value: "32"}
             - {name: SHEPHERD_NODE_FAILURE, value: "true"}
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
@@ -3574,6 +3594,9 @@ spec:
             - name: QDRANT__SERVICE__ALT_API_KEY
               valueFrom:
                 secretKeyRef: {name: "qdrant-keys", key: "alt-api-key", optional: true}
+            # Not in the ConfigMap: a server that restarts in an old pod would read it there, beside a sidecar that recovers nothing.
+            - name: QDRANT__STORAGE__PERFORMANCE__INCOMING_SHARD_TRANSFERS_LIMIT
+              value: "0"
           ports:
             - {name: http, containerPort: 6333, protocol: TCP}
             - {name: grpc, containerPort: 6334, protocol: TCP}

@@ -1,0 +1,59 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/slo"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+)
+
+// testFilterBecomesRight filters by a field that nobody has indexed. The graph is small, and used as that of a large collection is.
+func (d *deployment) testFilterBecomesRight(t *testing.T) {
+	const name, size = "teams", 3000
+	peer := d.peers(t)[0].Client
+	require.NoError(t, peer.CreateCollection(t.Context(), name, clusterapi.Object{
+		"vectors": clusterapi.Object{"size": 16, "distance": "Cosine"}, "shard_number": 1,
+		"hnsw_config":       clusterapi.Object{"m": 8, "ef_construct": 64, "full_scan_threshold": 10},
+		"optimizers_config": clusterapi.Object{"indexing_threshold": 10},
+	}))
+	points := make([]clusterapi.Object, size)
+	for id := range points {
+		vector := make([]float64, 16)
+		for i := range vector {
+			vector[i] = rand.NormFloat64()
+		}
+		points[id] = clusterapi.Object{"id": id, "vector": vector, "payload": clusterapi.Object{"team": fmt.Sprint("t", id%10)}}
+	}
+	require.NoError(t, peer.Upsert(t.Context(), name, points...))
+	searches := declaration.Objectives{EF: 64, Filter: map[string]any{"must": map[string]any{"key": "team", "match": map[string]any{"value": "t3"}}}}
+	awaitRecall := func(what string, holds func(float64) bool) {
+		require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, what, func(ctx context.Context) error {
+			described, err := peer.Describe(ctx, name)
+			if err != nil || described.Indexed < size {
+				return errors.Join(err, errors.New("it has no graph"))
+			}
+			recall, err := slo.Recall(ctx, peer, name, described, searches, 50)
+			if err == nil && !holds(recall) {
+				err = fmt.Errorf("the recall is %.3f", recall)
+			}
+			return err
+		}))
+	}
+	awaitRecall("a filter that misses hits", func(recall float64) bool { return recall < 0.8 })
+	awaitRecall("the right hits", func(recall float64) bool { return recall >= 0.95 })
+	d.awaitEvent(t, "IndexCreated", name)
+	d.awaitEvent(t, "GraphsRebuilding", name)
+	d.awaitEvent(t, "FanOutLimited", name)
+	require.NoError(t, peer.DeleteCollection(t.Context(), name))
+}
