@@ -3,7 +3,9 @@ package proxy
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"sync"
@@ -17,9 +19,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
@@ -48,6 +53,7 @@ type capacity struct {
 func BenchmarkCapacity(b *testing.B) {
 	c := startCapacity(b, 3, "values-prod.yaml")
 	c.place(3)
+	c.tune()
 	three := c.rate(3, c.urls(3)...)
 	b.Logf("production, 3 pods: %.1f searches a second, %.0f CPU ms a write", three, c.writeCost(3))
 	for _, pods := range []int{6, 10} {
@@ -78,11 +84,32 @@ func BenchmarkShards(b *testing.B) {
 	for _, shards := range []int{3, 1} {
 		b.Run(fmt.Sprint(shards), func(b *testing.B) {
 			c := startCapacity(b, shards, "values-prod.yaml", "values-low-latency.yaml")
+			c.tune()
 			for _, pods := range []int{3, 10} {
 				b.Logf("%d shards, %d pods: %.1f searches a second", shards, pods, c.rateThroughProxy(pods))
 			}
 		})
 	}
+}
+
+// tune leaves it to tend's tuner whether the collection, which has the server's own fan-out, gets a limit.
+func (c *capacity) tune() {
+	var cluster clusterclient.Cluster
+	for _, server := range c.servers {
+		cluster.Seeds = append(cluster.Seeds, clusterapi.New(server.URL(), ""))
+	}
+	tuner := searchtuning.Tuner{
+		Scope: searchtuning.Scope{Enabled: true}, Changer: searchtuning.Changer{Peers: cluster.Peers, Quiet: time.Second},
+		Event: func(context.Context, bool, string, string) error { return nil }, Log: slog.Default(),
+	}
+	require.NoError(c, wait.Until(c.Context(), "the limit on the fan-out", wait.Options{Every: time.Second}, func(ctx context.Context) error {
+		notes, err := tuner.Reconcile(ctx)
+		described, unread := cluster.Seeds[0].Describe(ctx, "c")
+		if !collectionconfig.SetsFanOut(described.Config.Child("params")) {
+			return errors.Join(append(notes, err, unread, errors.New("it is not set"))...)
+		}
+		return nil
+	}))
 }
 
 func (c *capacity) rateThroughProxy(pods int) float64 {

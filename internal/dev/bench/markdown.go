@@ -52,6 +52,10 @@ func (r *Report) markdown(plots []plotted, directory string) string {
 	}
 	r.writeSummary(p)
 	r.writeInstalled(p)
+	if len(r.Filtered) > 0 {
+		p.line("## Filters: the recall, and the CPU ms of a search")
+		r.writeFilters(p)
+	}
 	r.writeComparisons(p)
 	for _, profile := range r.Profiles {
 		profile.write(p)

@@ -70,6 +70,7 @@ var tiers = map[string]int{"quick": 20_000, "standard": 100_000, "full": 340_000
 // The phases, in the order in which they run.
 const (
 	PhaseInstalled = "installed"
+	PhaseFilters   = "filters"
 	PhaseCreate    = "create"
 	PhaseCompare   = "compare"
 	PhaseIngest    = "ingest"
@@ -82,7 +83,7 @@ const (
 )
 
 // Phases returns all phases in the order in which they run. The run always builds and checks the graph before every
-// phase except the first three.
+// phase except the first three. PhaseFilters is not among them: it waits for tend, and runs only on request.
 func Phases() []string {
 	return []string{
 		PhaseInstalled, PhaseCreate, PhaseCompare, PhaseIngest, PhaseExact, PhaseBatch, PhaseIdle, PhaseGuide, PhaseDuring, PhaseRestart,
@@ -156,7 +157,8 @@ func (o Options) Validate() error {
 		_, known := profiles()[name]
 		check(known, "--profile %q: there are %s", name, strings.Join(slices.Sorted(maps.Keys(profiles())), ", "))
 	}
-	check(subset(o.Phases, Phases()), "--phases %v: there are %s", o.Phases, strings.Join(Phases(), ", "))
+	phases := append(Phases(), PhaseFilters)
+	check(subset(o.Phases, phases), "--phases %v: there are %s", o.Phases, strings.Join(phases, ", "))
 	check(subset(o.Against, append(Opponents(), againstAll)), "--against %v: there are %s; or %s", o.Against, strings.Join(Opponents(), ", "), againstAll)
 	check(o.Rounds >= 1, "--rounds %d: at least 1", o.Rounds)
 	check(o.Builds >= 1, "--builds %d: at least 1", o.Builds)
@@ -196,4 +198,9 @@ func (o Options) round() time.Duration { return o.Level / time.Duration(o.Rounds
 func thresholdKiB(points int) int {
 	segment := points * wordvectors.Dim * 4 / 1024 / (shards * segments)
 	return max(1, min(indexFrom, segment/2))
+}
+
+// hasOwnVectors is true if the run has only phases that start their own clusters.
+func (o Options) hasOwnVectors() bool {
+	return len(o.Phases) > 0 && !slices.ContainsFunc(o.Phases, func(phase string) bool { return phase != PhaseInstalled && phase != PhaseFilters })
 }

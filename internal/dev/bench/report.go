@@ -20,6 +20,7 @@ type Report struct {
 	Create      *Created        `json:"create,omitempty"`
 	Comparisons []Comparison    `json:"comparisons,omitempty"`
 	Profiles    []ProfileReport `json:"profiles,omitempty"`
+	Filtered    []Filtered      `json:"filtered,omitempty"`
 	Installed   []Installed     `json:"installed,omitempty"`
 	Objectives  []Objectives    `json:"objectives,omitempty"`
 	Bars        []Bar           `json:"bars"`

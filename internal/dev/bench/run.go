@@ -50,7 +50,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	// The data can take minutes to download, so a wrong connection has to fail first.
-	if !slices.Equal(o.Phases, []string{PhaseInstalled}) { // that phase has vectors of its own
+	if !o.hasOwnVectors() {
 		if s.data, err = provideData(ctx, o); err != nil {
 			return nil, err
 		}
@@ -128,6 +128,11 @@ func (s *session) measure(ctx context.Context) error {
 	if s.options.runs(PhaseInstalled) {
 		if err := s.installed(ctx); err != nil {
 			return fmt.Errorf("phase %s: %w", PhaseInstalled, err)
+		}
+	}
+	if s.options.runs(PhaseFilters) {
+		if err := s.filters(ctx); err != nil {
+			return fmt.Errorf("phase %s: %w", PhaseFilters, err)
 		}
 	}
 	if s.options.runs(PhaseCreate) {

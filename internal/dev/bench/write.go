@@ -42,15 +42,20 @@ func (r *Report) Publish(docs string) ([]string, error) {
 func (r *Report) publishInstalled(docs string) ([]string, error) {
 	const name = "performance.md"
 	text, err := os.ReadFile(filepath.Join(docs, name))
-	if len(r.Objectives) == 0 || errors.Is(err, os.ErrNotExist) {
+	if len(r.Objectives)+len(r.Filtered) == 0 || errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	text = replaceTable(text, "objectives", r.writeObjectives)
-	text = replaceTable(text, "other-objectives", r.writeOtherObjectives)
-	text = replaceTable(text, "searches", r.writeSearches)
 	w := &writer{directory: docs}
+	if len(r.Filtered) > 0 {
+		text = replaceTable(text, "filters", r.writeFilters)
+	}
+	if len(r.Objectives) > 0 {
+		text = replaceTable(text, "objectives", r.writeObjectives)
+		text = replaceTable(text, "other-objectives", r.writeOtherObjectives)
+		text = replaceTable(text, "searches", r.writeSearches)
+		w.draw(r.latencyPlots())
+	}
 	w.write(name, text, err)
-	w.draw(r.latencyPlots())
 	return w.files, errors.Join(w.errs...)
 }
 
