@@ -1,6 +1,7 @@
 package consistency
 
 import (
+	"math"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -17,20 +18,22 @@ type Substitute struct {
 }
 
 // substituteOf returns the zero Substitute if a replica has yet to be compared, because the source may then have writes of its own.
-func (s State) substituteOf(p topology.ClusterState, m plan.Move) Substitute {
+// It takes the pod with the lowest ordinal, because a scale-down and a rollout stop that one last.
+func (s State) substituteOf(p topology.ClusterState, m plan.Move) (substitute Substitute) {
 	if s.transferred(m.Shard) {
 		return Substitute{}
 	}
 	shard, _ := p.Shard(m.Shard.Collection, m.Shard.Shard)
+	lowest := math.MaxInt
 	for _, r := range shard.Replicas {
 		member, _ := p.Member(r.Peer)
 		third := r.Peer != m.From && r.Peer != m.To
 		serves := r.State == clusterapi.Active && p.Live(r.Peer)
-		if third && serves {
-			return Substitute{Peer: r.Peer, Started: member.Started}
+		if third && serves && member.Ordinal < lowest {
+			substitute, lowest = Substitute{Peer: r.Peer, Started: member.Started}, member.Ordinal
 		}
 	}
-	return Substitute{}
+	return substitute
 }
 
 // withoutDoubtfulSubstitutes forgets the substitutes of shards whose replicas differ, as all may during a restore.

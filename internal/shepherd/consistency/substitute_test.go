@@ -108,3 +108,15 @@ func TestAStoredSubstitute(t *testing.T) {
 		`"twin":{"peer":3,"started":"2027-01-01T10:00:00Z"},"fromTwin":true}]}`
 	assert.JSONEq(t, stored, Parse(stored).String())
 }
+
+// Two pods that leave together can both have a replica of the shard that one of them hands over.
+func TestTheSubstituteIsThePodThatStopsLast(t *testing.T) {
+	t.Parallel()
+	p := withSubstitute("Active Active", "Active")
+	stays := p.Members[2]
+	stays.ID, stays.Ordinal, p.Members[2].Ordinal = 4, 0, 4
+	p.Members = append(p.Members, stays)
+	shard := &p.Collections[0].Shards[0]
+	shard.Replicas = append(shard.Replicas, topology.Replica{Peer: stays.ID, State: clusterapi.Active})
+	assert.Equal(t, stays.ID, State{}.substituteOf(p, drain).Peer)
+}
