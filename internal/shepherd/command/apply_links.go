@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/collections"
@@ -22,18 +21,14 @@ func findLateIndexes(ctx context.Context, a *collections.Applier) (late []lateIn
 	if err != nil {
 		return nil, err
 	}
-	existing, err := peers.First().Collections(ctx)
-	if err != nil {
-		return nil, err
-	}
 	for _, name := range a.File.Collections.Names() {
 		declared := a.File.Collections.Valid[name].Indexes
-		if len(declared) == 0 || !slices.Contains(existing, name) {
+		if len(declared) == 0 {
 			continue
 		}
 		l := lateIndexes{collection: name}
 		if l.before, err = peers.First().Describe(ctx, name); err != nil {
-			continue // applying it reports that, and leaves the others alone
+			continue // it is new, or applying it reports the error
 		}
 		if l.fields, err = searchtuning.LateIndexes(ctx, peers.First(), name, l.before, declared); err != nil {
 			return nil, err

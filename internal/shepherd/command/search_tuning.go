@@ -24,7 +24,7 @@ func (o *tuningFlags) addFlags(f *flags) {
 }
 
 func (f *flags) quiet(to *time.Duration, byDefault time.Duration) {
-	f.duration(to, "quiet-for", byDefault, "how long a collection must take no write before its optimizers are recreated")
+	f.duration(to, "quiet-for", byDefault, "how long a collection must take no write before it is changed")
 }
 
 func (a applications) searchTuner(checks *featurecheck.Keeper) periodic.Service {

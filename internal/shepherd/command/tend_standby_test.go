@@ -18,15 +18,18 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 func TestTendWritesNoPointsOnAStandby(t *testing.T) {
 	t.Parallel()
-	for role, services := range map[string][]string{"primary": {"collections", "retention", "tokens", "indexing", "standby"}, "standby": {"tokens", "indexing", "standby"}} {
+	for role, services := range map[string][]string{
+		"primary": {"collections", "retention", "tokens", "indexing", "searches", "standby"}, "standby": {"tokens", "indexing", "searches", "standby"},
+	} {
 		o := &tendOptions{roleFlags: roleFlags{role: role}}
-		o.loop.Compare.Repair, o.settings.TemporaryBytes = true, 1
+		o.loop.Compare.Repair, o.settings.TemporaryBytes, o.tuning.Enabled = true, 1, true
 		s, peers, registry := &session{log: slog.New(slog.DiscardHandler)}, &connect.Cluster{}, prometheus.NewRegistry()
 		client := kube.New(fake.NewClientset(), o.names())
 		apps := applications{tendOptions: o, peers: peers, client: client, service: periodic.Service{Registerer: registry}}
@@ -38,6 +41,8 @@ func TestTendWritesNoPointsOnAStandby(t *testing.T) {
 				if f.enabled {
 					running = append(running, service.Name)
 				}
+				_, tunes := service.Reconciler.(*searchtuning.Tuner)
+				assert.Equal(t, service.Name == "searches" && role == "primary", tunes)
 			case reconciler:
 				loop = service
 			}
