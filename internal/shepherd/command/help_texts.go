@@ -73,8 +73,8 @@ optimizers.`,
 	},
 	"rebuild-graphs": {
 		`A graph has links only for the payload indexes that are older than it, and filters on others miss hits. This changes
-full_scan_threshold by one, so that the servers build all graphs again while they serve. It waits until the writers pause
-and no replica is optimizing, and they may go on when it returns.`,
+full_scan_threshold by one, so that the servers build all graphs again while they serve. It waits until the writers
+pause and no replica is optimizing, and they may go on when it returns.`,
 		`  kubectl shepherd rebuild-graphs docs`,
 	},
 	"limit-fan-out": {
