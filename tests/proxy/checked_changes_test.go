@@ -142,8 +142,8 @@ func TestChangesBesideAnOptimizer(t *testing.T) {
 	update := &qdrant.UpdateCollection{CollectionName: "busy", HnswConfig: &qdrant.HnswConfigDiff{M: new(uint64(5))}, Timeout: new(uint64(1))}
 
 	t.Run("REST", func(t *testing.T) {
-		refused(t, "PATCH", "/collections/busy", change)
-		refused(t, "PATCH", "/collections/an%2Falias/", `{"optimizer_config": {}}`)
+		refused(t, "PATCH", "/collections/busy/", change)
+		refused(t, "PATCH", "/collections/an%2Falias", `{"optimizer_config": {}}`)
 		refused(t, "PUT", "/collections/busy/vectors/more", `{"sparse": {}}`)
 		refused(t, "DELETE", "/collections/busy/vectors/more", "")
 		i.must(t, "PATCH", "/collections/busy", `{"metadata": {"a": 1}, "strict_mode_config": {"max_query_limit": 500}, "params": null}`)
@@ -219,7 +219,7 @@ func (i installation) loadWithDeferral(t *testing.T, collection string) {
 	t.Helper()
 	type document struct {
 		ID     uint64    `vector:",id"`
-		Vector []float32 `vector:",vector,size=64"`
+		Vector []float32 `vector:",vector,unnamed,size=64"`
 	}
 	db, err := vector.Connect(t.Context(), vector.Config{Target: i.GRPC, APIKey: profile.APIKey, TLS: i.trust, Timeout: 2 * time.Minute})
 	require.NoError(t, err)

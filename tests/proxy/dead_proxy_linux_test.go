@@ -65,8 +65,11 @@ type lossyService struct {
 }
 
 func startLossyService(t *testing.T, to string) *lossyService {
-	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	var plain net.ListenConfig
+	plain.SetMultipathTCP(false) // such a socket takes no filter
+	listening, err := plain.Listen(t.Context(), "tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
+	listener := listening.(*net.TCPListener)
 	t.Cleanup(func() { _ = listener.Close() })
 	s := &lossyService{listener: listener}
 	go func() {

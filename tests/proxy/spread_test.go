@@ -119,7 +119,7 @@ func TestADeletedCollectionIsGone(t *testing.T) {
 
 	type document struct {
 		ID     uint64    `vector:",id"`
-		Vector []float32 `vector:",vector,size=2"`
+		Vector []float32 `vector:",vector,unnamed,size=2"`
 	}
 	db, err := vector.Connect(t.Context(), vector.Config{Target: n.GRPC, APIKey: key})
 	require.NoError(t, err)
