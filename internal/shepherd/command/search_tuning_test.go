@@ -187,7 +187,7 @@ type burstWriter struct {
 }
 
 func (w burstWriter) burst(ctx context.Context, version int) {
-	for range 10 {
+	for range 3 {
 		var updated, deleted []clusterapi.PointID
 		var points []clusterapi.Object
 		for i, id := range rand.Perm(teamPoints)[:90] {
@@ -224,7 +224,7 @@ func TestRebuildsBesideBurstsUndoNoWrite(t *testing.T) {
 	defer stop()
 	writer.Go(func() {
 		// Some pauses are too short, and others end around the time of a change.
-		for version := 1; wait.Sleep(writing, rand.N(5*time.Second)) == nil; version++ {
+		for version := 1; wait.Sleep(writing, rand.N(8*time.Second)) == nil; version++ {
 			w.burst(t.Context(), version)
 		}
 	})

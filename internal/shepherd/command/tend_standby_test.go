@@ -18,8 +18,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/searchtuning"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
