@@ -125,10 +125,10 @@ func TestABrokenRouteFailsTheFeaturesThatNeedIt(t *testing.T) {
 	const nothing = `{"result":{}}`
 	emptyTar := strings.Repeat("\x00", 1024)
 	for name, c := range map[string]struct{ route, wrong, failed, unknown string }{
-		"telemetry":      {"GET /telemetry", nothing, "moves comparisons indexing backups restores standby", ""},
-		"read metadata":  {"GET /cluster/metadata/", `{"result":null}`, "backups standby", ""},
-		"write metadata": {"PUT /cluster/metadata/", nothing, "backups standby", ""},
-		"scroll":         {"/shards/0/points/scroll", nothing, "comparisons backups restores standby incremental log", ""},
+		"telemetry":      {"GET /telemetry", nothing, "moves comparisons indexing search-tuning backups restores standby", ""},
+		"read metadata":  {"GET /cluster/metadata/", `{"result":null}`, "search-tuning backups standby", ""},
+		"write metadata": {"PUT /cluster/metadata/", nothing, "search-tuning backups standby", ""},
+		"scroll":         {"/shards/0/points/scroll", nothing, "comparisons search-tuning backups restores standby incremental log", ""},
 		"retrieve":       {"/shards/0/points$", `{"result":[]}`, "comparisons", ""},
 		"count":          {"/shards/0/points/count", nothing, "backups restores", ""},
 		"stream":         {"/shards/0/snapshot$", emptyTar, "backups", "restores power-loss"},
