@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -129,12 +130,19 @@ func newTrial(t *testing.T, schema []byte) *trial {
 	return &trial{namespace: namespace(t), schema: schema, generator: randomvalues.New(t, schema), applier: newApplier(t)}
 }
 
+// asYAML escapes the characters that JSON takes as they are, and YAML does not.
+func asYAML(text []byte) string {
+	return notInYAML.ReplaceAllStringFunc(string(text), func(character string) string { return fmt.Sprintf(`\u%04x`, []rune(character)[0]) })
+}
+
+var notInYAML = regexp.MustCompile(`[\x{7f}-\x{9f}\x{fffe}\x{ffff}]`)
+
 // problem returns what the API server refuses, or as err what the chart does.
 func (r *trial) problem(t *testing.T, values map[string]any) (problem, err error) {
 	t.Helper()
 	text, err := json.Marshal(values)
 	require.NoError(t, err)
-	files, err := chart.Files(t, string(text), chart.Into(r.namespace), chart.Schema(r.schema), chart.Below(randomvalues.Base))
+	files, err := chart.Files(t, asYAML(text), chart.Into(r.namespace), chart.Schema(r.schema), chart.Below(randomvalues.Base))
 	if err != nil {
 		return nil, err
 	}

@@ -182,7 +182,7 @@ func TestUpgradeFromBeforeShepherd(t *testing.T) {
 	eachSetup(t, func(t *testing.T, s setup) {
 		d := newDeployment(t, namespace(t), "q")
 		values := s.with(t)
-		for _, unknown := range []string{"shepherd", "guard", "quotas", "nodeFailure"} {
+		for _, unknown := range []string{"shepherd", "guard", "quotas", "nodeFailure", "recovery", "searchTuning"} {
 			delete(values, unknown)
 		}
 		if budget, ok := values["podDisruptionBudget"]; ok {
