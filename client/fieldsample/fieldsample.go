@@ -27,7 +27,11 @@ func Values(payload map[string]any, path string) (values []any) {
 			values = members(values, strings.Trim(part, `"`))
 		}
 	}
-	var elements []any
+	return Elements(values)
+}
+
+// Elements replaces each list by its elements, as indexes and filters do.
+func Elements(values []any) (elements []any) {
 	for _, value := range values {
 		if list, is := value.([]any); is {
 			elements = append(elements, list...)

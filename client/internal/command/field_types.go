@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -121,18 +122,6 @@ func valuesAt(value any, path string) (values []any) {
 	return valuesAt(object[strings.TrimSuffix(name, "[]")], rest)
 }
 
-// elementsOf replaces each list by its elements, as indexes and filters do.
-func elementsOf(values []any) (elements []any) {
-	for _, value := range values {
-		if list, is := value.([]any); is {
-			elements = append(elements, list...)
-		} else {
-			elements = append(elements, value)
-		}
-	}
-	return elements
-}
-
 // commonType returns "" if the values have no or several types.
 func commonType(values []any) vectorfile.Type {
 	types := map[vectorfile.Type]bool{}
@@ -162,7 +151,7 @@ func commonType(values []any) vectorfile.Type {
 // noteUnindexed names the first value of each field that its index cannot read, and that filters therefore miss.
 func (d *destination) noteUnindexed(one document) {
 	for key, kind := range d.indexes {
-		for _, value := range elementsOf(valuesAt(one.Payload, key)) {
+		for _, value := range fieldsample.Elements(valuesAt(one.Payload, key)) {
 			if value != nil && !indexReads(kind, value) {
 				d.s.note("the %s index of field %s cannot read %.60q of point %s, so filters miss such points", strings.ToLower(kind.String()), key, fmt.Sprint(value), one.ID)
 				delete(d.indexes, key)
@@ -211,7 +200,7 @@ func filterFor(ctx context.Context, text string, c *vector.Collection[document],
 		}
 		if _, asked := known[key]; !asked {
 			values, _ := storedValues(ctx, c, info, key) // the search itself reports an error
-			known[key] = commonType(elementsOf(values))
+			known[key] = commonType(fieldsample.Elements(values))
 		}
 		return known[key]
 	})

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -96,12 +97,7 @@ func judgeFilters(collection string, measured []filterRecall, target float64) fi
 	if len(measured) == 0 {
 		return finding{"filters", true, 1, "the sampled values of the indexed fields give no filter to measure"}
 	}
-	worst := measured[0]
-	for _, m := range measured {
-		if m.Recall+m.Margin < worst.Recall+worst.Margin {
-			worst = m
-		}
-	}
+	worst := slices.MinFunc(measured, func(a, b filterRecall) int { return cmp.Compare(a.Recall+a.Margin, b.Recall+b.Margin) })
 	f := finding{"filters", worst.Recall+worst.Margin >= target, worst.Recall, fmt.Sprintf(
 		"%.4f in %d searches with %s, the worst of %d filters", worst.Recall, worst.Queries, worst.condition, len(measured))}
 	if !f.Passed {

@@ -206,7 +206,7 @@ func (c *csvRecords) joinsRows() bool {
 	if c.lines == c.number || len(c.file.names) < 2 {
 		return false
 	}
-	for line := range strings.FieldsFuncSeq(c.text, func(r rune) bool { return r == '\n' || r == '\r' }) {
+	for line := range strings.FieldsFuncSeq(c.text, isLineBreak) {
 		first, _, _ := strings.Cut(line, delimiter)
 		numbered := kindOf(first, 0)&(integerCells|longCells) != 0
 		if strings.Count(line, delimiter) != len(c.file.names)-1 || delimiter != "\t" && !numbered {

@@ -36,7 +36,7 @@ func numberInCell(text string) (float64, error) {
 
 // linesOf takes any line ending, and leaves out empty lines.
 func linesOf(text []byte) iter.Seq[[]byte] {
-	return bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return bytes.FieldsFuncSeq(text, isLineBreak)
 }
 
 // respellDimensions undoes what a spreadsheet's format of numbers makes of the header of pandas, such as 1.00E+00.

@@ -157,6 +157,8 @@ func unescape(text string) string {
 	}
 }
 
+func isLineBreak(r rune) bool { return r == '\n' || r == '\r' }
+
 // lineBreaks counts the line endings inside of a row.
 func lineBreaks(row string) int {
 	return max(strings.Count(row, "\n"), strings.Count(row, "\r"))
