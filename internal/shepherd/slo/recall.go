@@ -138,10 +138,8 @@ func (m *recallMeter) record(params string, recalls []queryRecall) {
 		return
 	}
 	m.recalls = m.recalls[len(m.recalls)-window:]
-	var values []float64
 	ties := 0
 	for _, one := range m.recalls {
-		values = append(values, one.recall)
 		if one.tied {
 			ties++
 		}
@@ -152,7 +150,7 @@ func (m *recallMeter) record(params string, recalls []queryRecall) {
 		m.unknown.WithLabelValues(tied).Set(1)
 		return
 	}
-	m.mean.WithLabelValues().Set(stat.Mean(values))
+	m.mean.WithLabelValues().Set(meanOf(m.recalls))
 }
 
 // Recall measures a number of searches once. It is 1 if their filter keeps no point.
@@ -166,11 +164,15 @@ func Recall(ctx context.Context, client *clusterapi.Client, collection string, d
 		return 1, err
 	}
 	recalls, err := plan.measure(ctx, client, collection, points)
-	sum := 0.0
+	return meanOf(recalls), err
+}
+
+func meanOf(recalls []queryRecall) float64 {
+	var values []float64
 	for _, one := range recalls {
-		sum += one.recall
+		values = append(values, one.recall)
 	}
-	return sum / float64(len(points)), err
+	return stat.Mean(values)
 }
 
 func (p plan) measure(ctx context.Context, client *clusterapi.Client, collection string, points []clusterapi.Hit) (recalls []queryRecall, err error) {
