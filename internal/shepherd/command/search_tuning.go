@@ -87,6 +87,20 @@ func (o *quietChangeFlags) find(ctx context.Context, s *session, name string) (t
 	return t, err
 }
 
+// change makes one within the timeout, and then prints a text with the name of the collection.
+func (o *quietChangeFlags) change(ctx context.Context, s *session, name, done string, send func(context.Context, target) error) error {
+	ctx, cancel := untilPause(ctx, o.timeout)
+	defer cancel()
+	t, err := o.find(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	if err := send(ctx, t); err != nil {
+		return err
+	}
+	return s.printf(done, t.name)
+}
+
 func untilPause(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not within --timeout %s; pause the writers, and try again", timeout))
 }
@@ -96,29 +110,13 @@ func (s *session) sayWaiting(reason error) { _, _ = fmt.Fprintln(s.Err, "waiting
 type rebuildGraphsOptions struct{ quietChangeFlags }
 
 func (o *rebuildGraphsOptions) run(ctx context.Context, s *session, args []string) error {
-	ctx, cancel := untilPause(ctx, o.timeout)
-	defer cancel()
-	t, err := o.find(ctx, s, args[0])
-	if err == nil {
-		err = t.Rebuild(ctx, t.name, t.config, s.sayWaiting)
-	}
-	if err != nil {
-		return err
-	}
-	return s.printf("The servers are rebuilding the graphs of %s, and the writers may go on. vector verify waits for the end.\n", t.name)
+	const done = "The servers are rebuilding the graphs of %s, and the writers may go on. vector verify waits for the end.\n"
+	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error { return t.Rebuild(ctx, t.name, t.config, s.sayWaiting) })
 }
 
 type limitFanOutOptions struct{ quietChangeFlags }
 
 func (o *limitFanOutOptions) run(ctx context.Context, s *session, args []string) error {
-	ctx, cancel := untilPause(ctx, o.timeout)
-	defer cancel()
-	t, err := o.find(ctx, s, args[0])
-	if err == nil {
-		err = t.LimitFanOut(ctx, t.name, s.sayWaiting)
-	}
-	if err != nil {
-		return err
-	}
-	return s.printf("A peer now asks one replica for each shard of %s that it lacks, and the writers may go on.\n", t.name)
+	const done = "A peer now asks one replica for each shard of %s that it lacks, and the writers may go on.\n"
+	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error { return t.LimitFanOut(ctx, t.name, s.sayWaiting) })
 }
