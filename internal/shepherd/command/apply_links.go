@@ -30,10 +30,15 @@ func findLateIndexes(ctx context.Context, a *collections.Applier) (late []lateIn
 		if l.before, err = peers.First().Describe(ctx, name); err != nil {
 			continue // it is new, or applying it reports the error
 		}
-		if l.fields, err = searchtuning.LateIndexes(ctx, peers.First(), name, l.before, declared); err != nil {
+		l.fields = searchtuning.NeedLinks(l.before.Indexes(), declared)
+		if len(l.fields) == 0 {
+			continue
+		}
+		hasGraph, err := searchtuning.HasGraph(ctx, peers.First(), name, l.before)
+		if err != nil {
 			return nil, err
 		}
-		if len(l.fields) > 0 {
+		if hasGraph {
 			late = append(late, l)
 		}
 	}
@@ -74,6 +79,5 @@ func (l lateIndexes) refused(ctx context.Context, a *collections.Applier) (bool,
 	if err != nil {
 		return false, err
 	}
-	created, err := searchtuning.LateIndexes(ctx, peers.First(), l.collection, l.before, now.Indexes())
-	return len(created) == 0, err
+	return len(searchtuning.NeedLinks(l.before.Indexes(), now.Indexes())) == 0, nil
 }

@@ -126,17 +126,19 @@ func graphsOf(ctx context.Context, peer *clusterapi.Client, name string, d clust
 	return collectionconfig.LinkedGraphs(d.Config), nil
 }
 
-// LateIndexes returns those of some indexes for which the present graphs of a collection have no links.
-func LateIndexes(ctx context.Context, peer *clusterapi.Client, name string, d clusterapi.Description, wanted clusterapi.Object) ([]string, error) {
+// HasGraph reports whether a collection has a graph that an index would come too late for.
+func HasGraph(ctx context.Context, peer *clusterapi.Client, name string, d clusterapi.Description) (bool, error) {
 	graphs, err := graphsOf(ctx, peer, name, d)
-	if len(graphs) == 0 {
-		return nil, err
-	}
+	return len(graphs) > 0, err
+}
+
+// NeedLinks returns the fields of some wanted indexes that ask for links which the existing ones do not.
+func NeedLinks(existing, wanted clusterapi.Object) []string {
 	after := clusterapi.Object{}
 	for field, index := range wanted {
-		after[field] = collectionconfig.IndexRequest(d.Indexes()[field], index)
+		after[field] = collectionconfig.IndexRequest(existing[field], index)
 	}
-	return newIndexes(linkedTypes(d.Indexes()), linkedTypes(after)), nil
+	return newIndexes(linkedTypes(existing), linkedTypes(after))
 }
 
 // addedIndexes returns the value of marks.AddedIndexes. It goes with the collection into backups, copies and the standby.
