@@ -106,6 +106,10 @@ func (w *Watch) ask(ctx context.Context, collection string) (refusal, bool) {
 		w.failed(err)
 		return refusal{}, false
 	}
+	// The consensus may have deactivated the replicas since the list, as when a server that has returned catches up.
+	if since, err := w.options.Server().CollectionCluster(ctx, collection); err == nil && since.ActiveReplicas()[shard] < leastActive {
+		return refusal{}, false
+	}
 	found := refusal{shard: shard, listed: listed}
 	w.sight(collection, found)
 	return found, true

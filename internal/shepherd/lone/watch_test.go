@@ -33,6 +33,8 @@ type situation struct {
 	leaderless, refuses, hangs, ended bool
 	// dead is a peer whose replicas are.
 	dead clusterapi.PeerID
+	// catchesUp has the server learn during the next read that only the replica of peer 3 is Active.
+	catchesUp, caughtUp bool
 	// factor and collections are 2 and 1 by default.
 	factor, collections int
 	// isolated is the other fence.
@@ -93,7 +95,7 @@ func (p *pod) WriteConsistencyFactors(context.Context) (map[string]int, error) {
 func (p *pod) CollectionCluster(context.Context, string) (listed clusterapi.CollectionCluster, err error) {
 	for _, peer := range p.view().Peers {
 		replica := clusterapi.Replica{Shard: 4, Peer: peer.ID, Local: peer.ID == 1, State: clusterapi.Active}
-		if peer.ID == p.now().dead {
+		if now := p.now(); peer.ID == now.dead || now.caughtUp && peer.ID != 3 {
 			replica.State = clusterapi.Dead
 		}
 		listed.Replicas = append(listed.Replicas, replica)
@@ -108,9 +110,10 @@ func (p *pod) ShardKeys(context.Context, string) (map[clusterapi.ShardID]json.Ra
 func (p *pod) ReadTwoReplicas(ctx context.Context, collection string, _ []json.RawMessage) error {
 	p.mu.Lock()
 	p.reads[collection]++
+	p.caughtUp = p.catchesUp
 	p.mu.Unlock()
 	switch now := p.now(); {
-	case now.refuses:
+	case now.refuses, now.caughtUp:
 		const message = "Service internal error: The replica set for shard 4 on peer 1 does not have enough active replicas"
 		return &clusterapi.Error{Status: http.StatusInternalServerError, Message: message}
 	case now.hangs:
@@ -230,6 +233,15 @@ func TestWhatIsAsked(t *testing.T) {
 			assert.Zero(t, p.fencedAt)
 		})
 	}
+}
+
+func TestAServerThatCatchesUpDuringAReadHasNoRecord(t *testing.T) {
+	t.Parallel()
+	withPod(t, "it returns to two Dead replicas", func(t *testing.T, p *pod) {
+		p.spend(time.Minute, situation{leaderless: true, catchesUp: true})
+		assert.Equal(t, 1, p.reads["c0"])
+		assert.Empty(t, p.record())
+	})
 }
 
 func TestWhatIsFenced(t *testing.T) {
