@@ -54,6 +54,8 @@ func startRelease(t *testing.T, peers, replicas int, withShepherd bool) *release
 	var ids []clusterapi.PeerID
 	for ordinal := range peers {
 		p := newPod(t, ordinal, ports{free[0], free[1], free[2], free[3]}, script)
+		// Three replicas stand for the production profile, and the others for releases whose servers recover.
+		p.sidecarRecovers = withShepherd && replicas == 3
 		p.run("qdrant")
 		p.awaitLeader()
 		r.pods, ids = append(r.pods, p), append(ids, p.id)
@@ -100,7 +102,8 @@ func (r *release) startShepherd(ids []clusterapi.PeerID) {
 		})
 	}
 	for _, p := range r.pods {
-		run(p, "watch", "--pod="+p.name, "--storage="+p.path("storage"), "--shared="+p.path("shepherd"), "--listen="+p.address(p.ports.sidecar))
+		run(p, "watch", "--pod="+p.name, "--storage="+p.path("storage"), "--shared="+p.path("shepherd"), "--listen="+p.address(p.ports.sidecar),
+			fmt.Sprint("--recover=", p.sidecarRecovers))
 	}
 	run(nil, "tend", "--state-configmap=q-tend", "--strategy=none")
 }
@@ -108,6 +111,9 @@ func (r *release) startShepherd(ids []clusterapi.PeerID) {
 func (r *release) dialFrom(own *pod) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		for _, p := range r.pods {
+			if address == p.address(p.ports.p2p) {
+				return new(net.Dialer).DialContext(ctx, network, address)
+			}
 			if strings.HasPrefix(address, p.name+".") || p == own && strings.HasPrefix(address, "localhost:") {
 				return new(net.Dialer).DialContext(ctx, network, p.address(p.ports.rest))
 			}
