@@ -106,8 +106,9 @@ func (w *Watch) ask(ctx context.Context, collection string) (refusal, bool) {
 		w.failed(err)
 		return refusal{}, false
 	}
-	// The consensus may have deactivated the replicas since the list, as when a server that has returned catches up.
-	if since, err := w.options.Server().CollectionCluster(ctx, collection); err == nil && since.ActiveReplicas()[shard] < leastActive {
+	// The consensus may have deactivated the replicas since the list, as when a server that has returned catches up. Two that
+	// are still Active explain no refusal: the majority may just have marked the lone writer's own.
+	if since, err := w.options.Server().CollectionCluster(ctx, collection); err == nil && since.ActiveReplicas()[shard] < 2 {
 		return refusal{}, false
 	}
 	found := refusal{shard: shard, listed: listed}

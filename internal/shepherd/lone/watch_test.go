@@ -33,8 +33,8 @@ type situation struct {
 	leaderless, refuses, hangs, ended bool
 	// dead is a peer whose replicas are.
 	dead clusterapi.PeerID
-	// catchesUp has the server learn during the next read that only the replica of peer 3 is Active.
-	catchesUp, caughtUp bool
+	// learns has the server learn during the next read that the replicas of the peers up to this one are Dead.
+	learns, learned clusterapi.PeerID
 	// factor and collections are 2 and 1 by default.
 	factor, collections int
 	// isolated is the other fence.
@@ -95,7 +95,7 @@ func (p *pod) WriteConsistencyFactors(context.Context) (map[string]int, error) {
 func (p *pod) CollectionCluster(context.Context, string) (listed clusterapi.CollectionCluster, err error) {
 	for _, peer := range p.view().Peers {
 		replica := clusterapi.Replica{Shard: 4, Peer: peer.ID, Local: peer.ID == 1, State: clusterapi.Active}
-		if now := p.now(); peer.ID == now.dead || now.caughtUp && peer.ID != 3 {
+		if now := p.now(); peer.ID == now.dead || peer.ID <= now.learned {
 			replica.State = clusterapi.Dead
 		}
 		listed.Replicas = append(listed.Replicas, replica)
@@ -110,10 +110,10 @@ func (p *pod) ShardKeys(context.Context, string) (map[clusterapi.ShardID]json.Ra
 func (p *pod) ReadTwoReplicas(ctx context.Context, collection string, _ []json.RawMessage) error {
 	p.mu.Lock()
 	p.reads[collection]++
-	p.caughtUp = p.catchesUp
+	p.learned = p.learns
 	p.mu.Unlock()
 	switch now := p.now(); {
-	case now.refuses, now.caughtUp:
+	case now.refuses, now.learned > 1:
 		const message = "Service internal error: The replica set for shard 4 on peer 1 does not have enough active replicas"
 		return &clusterapi.Error{Status: http.StatusInternalServerError, Message: message}
 	case now.hangs:
@@ -235,12 +235,16 @@ func TestWhatIsAsked(t *testing.T) {
 	}
 }
 
-func TestAServerThatCatchesUpDuringAReadHasNoRecord(t *testing.T) {
+func TestAServerThatCatchesUpDuringARead(t *testing.T) {
 	t.Parallel()
 	withPod(t, "it returns to two Dead replicas", func(t *testing.T, p *pod) {
-		p.spend(time.Minute, situation{leaderless: true, catchesUp: true})
+		p.spend(time.Minute, situation{leaderless: true, learns: 2})
 		assert.Equal(t, 1, p.reads["c0"])
 		assert.Empty(t, p.record())
+	})
+	withPod(t, "it was alone, and its own replica is Dead", func(t *testing.T, p *pod) {
+		p.spend(time.Minute, situation{leaderless: true, refuses: true, learns: 1})
+		assert.NotEmpty(t, p.record())
 	})
 }
 
