@@ -180,6 +180,43 @@ func TestFilteredSearchesBecomeRight(t *testing.T) {
 	assert.Equal(t, threshold+1, c.threshold("late"), "it is rebuilt once")
 }
 
+// Qdrant links no value that a fifth of the points have, so the poor recall of that filter says nothing about the age of its index.
+func TestACommonValueOfAnEarlyIndexCausesNoRebuild(t *testing.T) {
+	c := newTuned(t, 1)
+	c.begin()
+	c.stopTend()
+	c.Call(t, "PUT", "/collections/docs?timeout=120", fmt.Sprintf(`{"vectors": {"size": 64, "distance": "Cosine"}, "shard_number": 1,
+		"hnsw_config": {"m": 16, "ef_construct": 64, "full_scan_threshold": %d}, "wal_config": {"wal_capacity_mb": 1},
+		"optimizers_config": {"default_segment_number": 1, "indexing_threshold": 10}}`, threshold))
+	c.index("docs", "team")
+	const topics, ofEach = 600, 25
+	var points []clusterapi.Object
+	for range topics {
+		var centre [64]float64
+		for i := range centre {
+			centre[i] = rand.NormFloat64()
+		}
+		for range ofEach {
+			vector := centre
+			for i := range vector {
+				vector[i] += rand.NormFloat64()
+			}
+			points = append(points, clusterapi.Object{"id": len(points), "vector": vector, "payload": clusterapi.Object{"team": fmt.Sprint("t", len(points)%5)}})
+		}
+	}
+	require.NoError(t, c.peer.Upsert(t.Context(), "docs", points...))
+	patiently.EventuallyTrue(t, "the graph", func() bool { return c.describe("docs").Indexed >= len(points) })
+	c.run("await-optimizers", "docs")
+	require.Less(t, c.recall("docs", byTeam), c.recall("docs", "null")-0.2)
+
+	c.startTend()
+	patiently.EventuallyTrue(t, "tend's judgement", func() bool {
+		record, _ := c.peer.Metadata(t.Context(), "shepherd-search-tuning-v1:docs")
+		return strings.Contains(record, "graphs") && !strings.Contains(record, "unlinked")
+	})
+	assert.Equal(t, threshold, c.threshold("docs"))
+}
+
 // burstWriter updates and deletes points, and remembers the version of each that is left.
 type burstWriter struct {
 	tuned

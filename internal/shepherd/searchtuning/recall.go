@@ -19,6 +19,9 @@ const (
 	enoughRecall = 0.95
 	// A graph with its links finds about as much with a filter as without. One without them loses far more than this.
 	lossOfMissingLinks = 0.15
+	// mostLinked is the share of the points up to which a value gets links. Qdrant allows 4 divided by the mean number of a point's
+	// links, which is at most 32 with an m of 16 (lib/segment/src/index/hnsw_index/hnsw/build.rs, max_block_size).
+	mostLinked = 0.125
 
 	measureEvery    = 10 * time.Minute
 	measureTimeout  = 2 * time.Minute
@@ -46,6 +49,9 @@ func (c *collection) measure(ctx context.Context, peer *clusterapi.Client) (wors
 		return worst, err
 	}
 	conditions, err := c.sampleConditions(ctx, peer)
+	if err == nil && !c.Certain {
+		conditions, err = c.withoutCommon(ctx, peer, conditions)
+	}
 	if err != nil {
 		return worst, err
 	}
@@ -82,6 +88,20 @@ func (c *collection) measureVector(ctx context.Context, peer *clusterapi.Client,
 		r.filtered = min(r.filtered, one)
 	}
 	return r, nil
+}
+
+// withoutCommon leaves out the filters that can miss hits with an early index too, and so say nothing about its age.
+func (c *collection) withoutCommon(ctx context.Context, peer *clusterapi.Client, all []fieldsample.Condition) (rare []fieldsample.Condition, err error) {
+	for _, condition := range all {
+		kept, err := peer.Count(ctx, c.name, clusterapi.Object{"must": condition}, false)
+		if err != nil {
+			return nil, err
+		}
+		if float64(kept) <= mostLinked*float64(c.described.Points) {
+			rare = append(rare, condition)
+		}
+	}
+	return rare, nil
 }
 
 func (c *collection) sampleConditions(ctx context.Context, peer *clusterapi.Client) (conditions []fieldsample.Condition, err error) {
