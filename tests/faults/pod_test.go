@@ -140,13 +140,17 @@ func (p *pod) exec(log string, container corev1.Container, env []string, args ..
 	return process
 }
 
-func (p *pod) execShepherd(name string) *childprocess.Process {
+// execShepherd starts one of the pod's containers of shepherd, or another command in it.
+func (p *pod) execShepherd(name string, command ...string) *childprocess.Process {
 	containers := p.release.podSpec().InitContainers
 	container := containers[slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == name })]
 	self, err := os.Executable()
 	require.NoError(p.t, err)
 	env := []string{apiVariable + "=" + p.release.api, "SHEPHERD_STORAGE=" + p.path("storage"), "SHEPHERD_LOG_FORMAT=text"}
-	return p.exec("shepherd", container, env, append([]string{self}, container.Args...)...)
+	if len(command) == 0 {
+		command = container.Args
+	}
+	return p.exec("shepherd", container, env, append([]string{self}, command...)...)
 }
 
 // start runs a new pod on the volume, at a new address.
@@ -192,7 +196,7 @@ func (p *pod) startServer() {
 	}
 	args := []string{"bash", "config/start.sh"}
 	if p.release.plain {
-		container.VolumeMounts = nil
+		container.VolumeMounts, container.Env = nil, nil
 		args = []string{"./qdrant", "--uri", "http://" + p.host() + ":6335", "--bootstrap", "http://q-0." + shepherdtest.Domain + ":6335"}
 	}
 	p.server = p.exec("qdrant", container, env, args...)

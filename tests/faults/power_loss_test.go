@@ -113,8 +113,8 @@ func (r *release) blackOut() (late *pod) {
 }
 
 func TestABlackoutErasesNoOnlyCopy(t *testing.T) {
-	for name, wait := range map[string]func(*release){
-		"a node is 25 seconds late": func(r *release) { r.endure(25 * time.Second) },
+	for name, age := range map[string]func(*release){
+		"a node is 25 seconds late": func(*release) {},
 		"a node is a day late": func(r *release) {
 			for _, p := range r.pods[:2] {
 				earlier := p.claim().UncleanStart.Add(-24 * time.Hour).Format(time.RFC3339)
@@ -125,7 +125,8 @@ func TestABlackoutErasesNoOnlyCopy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := startRelease(t, setup{})
 			late := r.blackOut()
-			wait(r)
+			r.endure(25 * time.Second)
+			age(r)
 			late.start()
 			late.awaitReady()
 			r.awaitActive(0)
