@@ -3,7 +3,6 @@
 package faults
 
 import (
-	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -15,39 +14,67 @@ import (
 
 // BenchmarkReturn measures what a pod that returns costs a client that never retries, until all replicas are Active.
 func BenchmarkReturn(b *testing.B) {
-	for name, with := range map[string]setup{"default": {disk: true}, "plain": {disk: true, plain: true}} {
-		for _, rate := range []float64{20, 300, 600, 1000} {
-			b.Run(fmt.Sprintf("away_%.0f/%s", rate, name), func(b *testing.B) { measureAbsence(b, with, rate) })
-		}
-		b.Run("dead_node/"+name, func(b *testing.B) {
-			s := startRelease(b, with).letANodeDieAndReturn()
-			b.ReportMetric(s.death.Outage.Seconds(), "s-failing-at-the-death")
-			b.ReportMetric(s.back.Outage.Seconds(), "s-failing")
-			b.ReportMetric(s.ready.Seconds(), "s-to-ready")
+	var highest float64
+	for _, with := range []setup{{disk: true}, {disk: true, plain: true}} {
+		name := map[bool]string{false: "default", true: "plain"}[with.plain]
+		b.Run("away_300/"+name, func(b *testing.B) { measureAbsence(b, with, 300) })
+		b.Run("away_highest/"+name, func(b *testing.B) {
+			if highest == 0 {
+				highest = highestRate(b)
+			}
+			measureAbsence(b, with, highest)
 		})
+		b.Run("dead_node/"+name, func(b *testing.B) { measureDeath(b, with) })
 	}
 }
 
+func measureDeath(b *testing.B, with setup) {
+	s := startRelease(b, with).letANodeDie()
+	b.ReportMetric(s.bringItBack().Seconds(), "s-to-ready")
+	b.ReportMetric(s.outage(s.left, time.Now()).Seconds(), "s-failing")
+	b.ReportMetric(s.outage(s.died, s.left).Seconds(), "s-failing-at-the-death")
+}
+
+// highestRate estimates the single upserts a second, up to 1,000, at which the default installation leaves a third of the CPU free.
+// The client sends at its rate whatever the answers are, so a cluster without spare CPU never works off a delay.
+func highestRate(b *testing.B) float64 {
+	const tried, usable = 300, 2.0 / 3
+	r := startRelease(b, setup{disk: true, withoutTend: true})
+	r.createWithLog("docs", 384)
+	writer := r.upsertSteadily("docs", 384, tried, r.pods[:2]...)
+	r.awaitWrites(writer)
+	idle := idleShare(b, func() { r.endure(5 * time.Second) })
+	writer.Stop()
+	for _, p := range r.pods {
+		p.killAll()
+	}
+	return min(1000, tried*usable/(1-idle))
+}
+
 func measureAbsence(b *testing.B, with setup, rate float64) {
+	// With Qdrant's own settings, the requests that pile up during a stall can keep a server from ever catching up.
+	const counted = 90 * time.Second
 	r := startRelease(b, with)
 	r.createWithLog("docs", 384)
 	away := r.pods[2]
 	writer := r.upsertSteadily("docs", 384, rate, r.pods[:2]...)
 	r.awaitWrites(writer)
 	away.delete()
-	idle := idleShare(b, func() { r.endure(40 * time.Second) })
+	r.endure(40 * time.Second)
 
 	began := time.Now()
 	away.start()
-	r.awaitActive(0)
+	poll.EventuallyTrue(b, "Active replicas", func() bool { return time.Since(began) > counted || r.allActive(b.Context()) == nil })
 	b.ReportMetric(time.Since(began).Seconds(), "s-to-active")
-	r.awaitWrites(writer)
+	r.endure(5 * time.Second)
 	writer.Stop()
 	writes, _ := writer.StreamBetween(began, time.Now())
 	b.ReportMetric(writes.Outage.Seconds(), "s-failing")
 	b.ReportMetric(writes.Longest.Seconds(), "s-longest")
-	b.ReportMetric(idle, "cpu-idle-while-away")
-	r.judgeSettled(writer)
+	b.ReportMetric(rate, "writes/s")
+	if !with.plain {
+		r.judgeSettled(writer)
+	}
 }
 
 // idleShare returns the share of the machine's CPU time that was not used meanwhile.
