@@ -45,7 +45,6 @@ func TestInstall(t *testing.T) {
 	t.Run("keys", func(t *testing.T) { testKeys(t, d) })
 	t.Run("network_policy", func(t *testing.T) { testNetworkPolicy(t, d) })
 	t.Run("vectors", func(t *testing.T) { testVectors(t, d) })
-	t.Run("a_filter_becomes_right", d.testFilterBecomesRight)
 	t.Run("helm_test", func(t *testing.T) {
 		out := d.Test(t)
 		assert.Contains(t, out, "is one of 3 peers")

@@ -18,8 +18,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// testFilterBecomesRight filters by a field that nobody has indexed. The graph is small, and used as that of a large collection is.
-func (d *deployment) testFilterBecomesRight(t *testing.T) {
+// TestSearchTuning: Given production's values, and a small graph that is used as that of a large collection is; When searches filter by
+// a field that nobody has indexed; Then they come to find the right hits, and a collection with fewer replicas than pods asks only one.
+func TestSearchTuning(t *testing.T) {
+	t.Parallel()
+	d := installShepherd(t, requireCluster(t))
 	const name, size = "teams", 3000
 	peer := d.peers(t)[0].Client
 	require.NoError(t, peer.CreateCollection(t.Context(), name, clusterapi.Object{
@@ -54,6 +57,7 @@ func (d *deployment) testFilterBecomesRight(t *testing.T) {
 	awaitRecall("the right hits", func(recall float64) bool { return recall >= 0.95 })
 	d.awaitEvent(t, "IndexCreated", name)
 	d.awaitEvent(t, "GraphsRebuilding", name)
-	d.awaitEvent(t, "FanOutLimited", name)
-	require.NoError(t, peer.DeleteCollection(t.Context(), name))
+
+	require.NoError(t, peer.CreateCollection(t.Context(), "pairs", clusterapi.Object{"replication_factor": 2, "write_consistency_factor": 1}))
+	d.awaitEvent(t, "FanOutLimited", "pairs")
 }

@@ -34,9 +34,9 @@ suites:
       - "q-shepherd: watch persistentvolumeclaims"
       - "q-shepherd: watch pods"
   - name: basics
-    subject: settings, keys, policies, Helm 4, the quick start
-    minutes: 13
-    tests: [TestInstall, TestHelm4, TestQuickStart]
+    subject: settings, keys, policies, the tuning of searches, Helm 4, the quick start
+    minutes: 15
+    tests: [TestInstall, TestSearchTuning, TestHelm4, TestQuickStart]
     uses: []
   - name: install
     subject: the commands of the first day, from `make install` to a restore
