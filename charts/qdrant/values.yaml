@@ -860,10 +860,11 @@ backup:
     # -- Share sealed segments between backups. The store's policies must cover `v2/`, and an object lock must last
     # `retention.within` plus `fullEvery`.
     enabled: false
-    # -- Age from which a segment is stored again. It bounds how many backups one damaged object can break.
+    # -- Age from which a segment is stored again. It bounds how many backups one damaged object can break. A log is
+    # renewed after half of it.
     # @type: duration
     fullEvery: 7d
-    # -- Store only the new entries of each shard's WAL between daily copies of its segments, for a `schedule` of every 5
+    # -- Store only the new entries of each shard's WAL between rare copies of its segments, for a `schedule` of every 5
     # to 15 minutes. It needs an API key, opens port 6340 of the sidecars to the backup Job, and restarts the servers.
     log: false
   # -- The object store.

@@ -12,8 +12,8 @@ import (
 
 // This file finds an earlier backup to try when a restore fails.
 
-// mostEarlier bounds the backups whose contents are read for that: two days at one every 15 minutes.
-const mostEarlier = 200
+// mostEarlier bounds the backups whose contents are read for that: those of the longest log, at one every 15 minutes.
+const mostEarlier = 400
 
 func (j Job) reader(ctx context.Context, o RestoreOptions) contentsOf {
 	return func(b catalog.Backup) catalog.Contents {

@@ -33,12 +33,13 @@ func (t *taker) lineage(task task) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// renewEvery is how long a log continues before its segments are copied again. It is zero without a log.
+// renewEvery is how long a log continues at most before its segments are copied again. Under a writer each such copy is a whole
+// one, so they are rare. The other half of FullEvery is for the runs over which they are spread. It is zero without a log.
 func (s Sharing) renewEvery() time.Duration {
 	if s.WAL == nil {
 		return 0
 	}
-	return min(24*time.Hour, s.FullEvery/2)
+	return s.FullEvery / 2
 }
 
 const (
@@ -46,6 +47,8 @@ const (
 	longLog = 256 << 20
 	// renewalRuns is the number of runs over which the renewal of all shards is spread, so that none takes hours.
 	renewalRuns = 48
+	// mostLogObjects is shared by the logs of a backup, whose list of objects has a limit. Each log may have leastLogObjects.
+	mostLogObjects, leastLogObjects = 150_000, 96
 )
 
 // dueForRenewal returns the lineages whose segments this run copies although their logs could continue.
@@ -55,7 +58,8 @@ func (b base) dueForRenewal() map[string]bool {
 		s := b.logs[lineage]
 		age := b.now.Sub(s.Cursor.Segments)
 		long := catalog.Bytes(s.Log) > max(longLog, s.Bytes()/2) && age >= b.FallbackEvery
-		if long || age >= b.renewEvery() {
+		crowded := len(s.Log) > max(leastLogObjects, mostLogObjects/len(b.logs))
+		if long || crowded || age >= b.renewEvery() {
 			waiting = append(waiting, s.Cursor)
 		}
 	}

@@ -89,11 +89,11 @@ func TestWhichLogsAreRenewed(t *testing.T) {
 		logBytes int64
 		due      []string
 	}{
-		"young ones":         {[]time.Duration{time.Hour, 23 * time.Hour}, 1, nil},
-		"the oldest first":   {[]time.Duration{25 * time.Hour, 26 * time.Hour}, 1, []string{"1"}},
+		"young ones":         {[]time.Duration{time.Hour, 83 * time.Hour}, 1, nil},
+		"the oldest first":   {[]time.Duration{85 * time.Hour, 86 * time.Hour}, 1, []string{"1"}},
 		"a long one":         {[]time.Duration{2 * time.Hour}, 2 * longLog, []string{"0"}},
 		"a long and new one": {[]time.Duration{time.Minute}, 2 * longLog, nil},
-		"many shards":        {slices.Repeat([]time.Duration{2 * day}, renewalRuns), 1, []string{"0", "1"}},
+		"many shards":        {slices.Repeat([]time.Duration{4 * day}, renewalRuns), 1, []string{"0", "1"}},
 	} {
 		last := emptyBase()
 		for i, age := range c.ages {
@@ -104,6 +104,20 @@ func TestWhichLogsAreRenewed(t *testing.T) {
 		}
 		b := newBase(*last, Sharing{FullEvery: 7 * day, FallbackEvery: time.Hour, WAL: &wal.Client{}}, time.Now())
 		assert.Equal(t, c.due, slices.Sorted(maps.Keys(b.due)), name)
+	}
+}
+
+func TestTheLogsOfManyShardsAreRenewedSooner(t *testing.T) {
+	t.Parallel()
+	for shards, renewed := range map[int]bool{100: false, 1000: true} {
+		last := emptyBase()
+		rest, log := storedAgo(last, 2*day, "rest"), slices.Repeat([]catalog.Object{storedAgo(last, day, "log")}, 192)
+		for i := range shards {
+			cursor := &catalog.Cursor{Lineage: fmt.Sprint(i), Segments: time.Now().Add(-2 * day)}
+			last.Snapshots = append(last.Snapshots, catalog.Snapshot{Object: rest, Log: log, Cursor: cursor})
+		}
+		b := newBase(*last, Sharing{FullEvery: 7 * day, FallbackEvery: time.Hour, WAL: &wal.Client{}}, time.Now())
+		assert.Equal(t, renewed, len(b.due) > 0, shards)
 	}
 }
 

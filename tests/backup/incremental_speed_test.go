@@ -181,10 +181,17 @@ func (m *model) dayOfLogs(store *objectstore.MinIO, copyBytes float64) {
 		m.write(points, points)
 		f.continues(m.b, named)
 	}
-	m.b.Logf("%d logs with 1 %% change store %.2f %% of a full copy", runs, 100*(m.size(f)-before)/copyBytes)
+	logs := m.size(f) - before
+	m.b.Logf("%d logs with 1 %% change store %.2f %% of a full copy", runs, 100*logs/copyBytes)
 	full := newFolder(m.b, store)
 	full.works(m.b, "backup", m.flag)
 	m.restores(full, f)
+
+	// The log has reached half of so short a time.
+	const daysToRenewal = 3.5
+	f.works(m.b, "backup", named.flag, "--full-every=2s")
+	renewal := m.size(f) - before - logs
+	m.b.Logf("with its share of a renewal, a day stores %.1f %%", 100*(logs+renewal/daysToRenewal)/copyBytes)
 }
 
 var highWaterMark = regexp.MustCompile(`VmHWM:\s*(.*)`)
