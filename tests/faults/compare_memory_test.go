@@ -3,14 +3,11 @@
 package faults
 
 import (
-	"fmt"
 	"math/rand/v2"
-	"os"
-	"regexp"
-	"strconv"
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -35,24 +32,21 @@ func TestAComparisonOfLargePointsFitsBesideTend(t *testing.T) {
 	}
 
 	comparing := first.execShepherd("shepherd-watch", "compare", "pages")
-	peak := awaitPeakMemory(comparing)
+	peak := awaitPeakMemory(t, comparing)
 	require.NoError(t, comparing.Wait())
 	t.Logf("compare has needed %d MiB", peak>>20)
 	limit := r.objects.Deployment(t, "q-shepherd").Spec.Template.Spec.Containers[0].Resources.Limits.Memory().Value()
 	assert.Positive(t, peak)
-	assert.Less(t, peak, limit/2)
+	assert.Less(t, peak, uint64(limit/2))
 }
 
-var highWaterMark = regexp.MustCompile(`VmHWM:\s*(\d+) kB`)
-
 // awaitPeakMemory waits for the end of a process. The usage that wait(2) reports would include the memory of its parent.
-func awaitPeakMemory(p *childprocess.Process) (bytes int64) {
+func awaitPeakMemory(t *testing.T, p *childprocess.Process) (bytes uint64) {
+	process, err := procfs.NewProc(p.Process.Pid)
+	require.NoError(t, err)
 	for p.Running() {
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Process.Pid)) // it ends with the process
-		if found := highWaterMark.FindSubmatch(status); found != nil {
-			kiB, _ := strconv.ParseInt(string(found[1]), 10, 64)
-			bytes = kiB << 10
-		}
+		status, _ := process.NewStatus() // it ends with the process
+		bytes = max(bytes, status.VmHWM)
 		time.Sleep(10 * time.Millisecond)
 	}
 	return bytes
