@@ -29,10 +29,10 @@ func BenchmarkReturn(b *testing.B) {
 }
 
 func measureDeath(b *testing.B, with setup) {
-	s := startRelease(b, with).letANodeDie()
-	b.ReportMetric(s.bringItBack().Seconds(), "s-to-ready")
-	b.ReportMetric(s.outage(s.left, time.Now()).Seconds(), "s-failing")
-	b.ReportMetric(s.outage(s.died, s.left).Seconds(), "s-failing-at-the-death")
+	s := startRelease(b, with).letANodeDieAndReturn()
+	b.ReportMetric(s.death.Outage.Seconds(), "s-failing-at-the-death")
+	b.ReportMetric(s.back.Outage.Seconds(), "s-failing")
+	b.ReportMetric(s.ready.Seconds(), "s-to-ready")
 }
 
 // highestRate estimates the single upserts a second, up to 1,000, at which the default installation leaves a third of the CPU free.
@@ -52,8 +52,6 @@ func highestRate(b *testing.B) float64 {
 }
 
 func measureAbsence(b *testing.B, with setup, rate float64) {
-	// With Qdrant's own settings, the requests that pile up during a stall can keep a server from ever catching up.
-	const counted = 90 * time.Second
 	r := startRelease(b, with)
 	r.createWithLog("docs", 384)
 	away := r.pods[2]
@@ -64,7 +62,7 @@ func measureAbsence(b *testing.B, with setup, rate float64) {
 
 	began := time.Now()
 	away.start()
-	poll.EventuallyTrue(b, "Active replicas", func() bool { return time.Since(began) > counted || r.allActive(b.Context()) == nil })
+	r.awaitActive(0)
 	b.ReportMetric(time.Since(began).Seconds(), "s-to-active")
 	r.endure(5 * time.Second)
 	writer.Stop()
@@ -72,9 +70,7 @@ func measureAbsence(b *testing.B, with setup, rate float64) {
 	b.ReportMetric(writes.Outage.Seconds(), "s-failing")
 	b.ReportMetric(writes.Longest.Seconds(), "s-longest")
 	b.ReportMetric(rate, "writes/s")
-	if !with.plain {
-		r.judgeSettled(writer)
-	}
+	r.judgeSettled(writer)
 }
 
 // idleShare returns the share of the machine's CPU time that was not used meanwhile.

@@ -108,60 +108,53 @@ func (r *release) countPads(collection string) int {
 	return r.count(collection, clusterapi.Object{"must_not": clusterapi.Object{"is_empty": clusterapi.Object{"key": "shepherd_pad"}}})
 }
 
-// nodeScene has ten collections, which get 20 writes a second in all, and a node that has been dead for 30 seconds.
+// nodeScene has the writes from a node's death until its return, and from then until all replicas were Active.
 type nodeScene struct {
-	*release
-	writers    []*ledger.Ledger
-	died, left time.Time
+	death, back ledger.StreamFigures
+	ready       time.Duration
 }
 
-func (r *release) letANodeDie() nodeScene {
+// letANodeDieAndReturn writes to ten collections, 20 times a second in all. The pod returns at another address.
+func (r *release) letANodeDieAndReturn() (s nodeScene) {
 	const collections = 10
-	s := nodeScene{release: r}
+	lost := r.pods[2]
 	r.lead(r.pods[0])
+	var writers []*ledger.Ledger
 	for i := range collections {
 		name := fmt.Sprint("docs-", i)
 		r.create(name, 3, 3, 2)
-		s.writers = append(s.writers, r.write(name, weak, 20/collections, r.pods[:2]...))
+		writers = append(writers, r.write(name, weak, 20/collections, r.pods[:2]...))
 	}
-	r.awaitWrites(s.writers...)
-	s.died = time.Now()
-	r.pods[2].loseNode()
+	r.awaitWrites(writers...)
+	died := time.Now()
+	lost.loseNode()
 	r.endure(30 * time.Second)
-	s.left = time.Now()
+	returned := time.Now()
+	lost.start()
+	lost.awaitReady()
+	s.ready = time.Since(returned)
+	r.awaitActive(0)
+	r.awaitWrites(writers[0])
+	for _, writer := range writers {
+		writer.Stop()
+	}
+	for _, writer := range writers {
+		r.judgeSettled(writer)
+		death, _ := writer.StreamBetween(died, returned)
+		back, _ := writer.StreamBetween(returned, time.Now())
+		s.death.Outage += death.Outage / collections
+		s.back.Outage += back.Outage / collections
+	}
 	return s
 }
 
-// bringItBack starts the pod at another address, and returns the time until it was ready.
-func (s nodeScene) bringItBack() (ready time.Duration) {
-	s.pods[2].start()
-	s.pods[2].awaitReady()
-	ready = time.Since(s.left)
-	s.awaitActive(0)
-	s.awaitWrites(s.writers[0])
-	for _, writer := range s.writers {
-		writer.Stop()
-	}
-	for _, writer := range s.writers {
-		s.judgeSettled(writer)
-	}
-	return ready
-}
-
-func (s nodeScene) outage(from, to time.Time) (mean time.Duration) {
-	for _, writer := range s.writers {
-		writes, _ := writer.StreamBetween(from, to)
-		mean += writes.Outage / time.Duration(len(s.writers))
-	}
-	return mean
-}
-
 func TestAReturnAtAnotherAddressMeetsNoDeadConnection(t *testing.T) {
-	s := startRelease(t, manySmallCollections).letANodeDie()
+	r := startRelease(t, manySmallCollections)
+	s := r.letANodeDieAndReturn()
+	assert.Zero(t, s.back.Outage)
 	const timeoutOfADeadConnection = 62 * time.Second
-	assert.Less(t, s.bringItBack(), timeoutOfADeadConnection)
-	assert.Zero(t, s.outage(s.left, time.Now()))
-	assert.NotContains(t, s.pods[2].log("shepherd"), padded, "a small backlog stalls nothing")
+	assert.Less(t, s.ready, timeoutOfADeadConnection)
+	assert.NotContains(t, r.pods[2].log("shepherd"), padded, "a small backlog stalls nothing")
 }
 
 func TestNoReplicaStaysDead(t *testing.T) {
