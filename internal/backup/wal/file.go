@@ -1,5 +1,5 @@
 // Package wal copies the new entries of a replica's write-ahead log from its volume, as files that a server replays when
-// it loads a snapshot. Qdrant does not document the format (lib/wal/src/segment.rs).
+// it loads a snapshot, and tells a standby which points they name. Qdrant does not document the format (lib/wal/src/segment.rs).
 package wal
 
 import (
@@ -10,6 +10,8 @@ import (
 	"hash/crc32"
 	"io"
 	"math/bits"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
 // A file begins with the magic, whose last byte is the version of the format, and a random seed. Each entry has its
@@ -26,11 +28,7 @@ const bufferSize = 64 << 10
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Position is the place before an entry.
-type Position struct {
-	Index uint64 `json:"index"`
-	// CRC covers the seed of a file and its earlier entries, so another history has another one at the same index.
-	CRC uint32 `json:"crc"`
-}
+type Position = clusterapi.LogPosition
 
 func entrySize(length int64) int64 { return (lengthSize + length + crcSize + 7) &^ 7 }
 

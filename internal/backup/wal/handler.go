@@ -4,7 +4,6 @@ import (
 	"crypto/subtle"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -22,6 +21,8 @@ const (
 	spanHeader = "Shepherd-Wal-Span"
 )
 
+const needsKey = "the WAL needs the API key; the read-only key and tokens are not accepted"
+
 // Request names the tail of a replica's WAL; see Open.
 type Request struct {
 	Collection string             `json:"collection"`
@@ -34,7 +35,7 @@ func Handler(storage string, keys func() []string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+route, func(w http.ResponseWriter, r *http.Request) {
 		if !isAmong(r.Header.Get("api-key"), keys()) {
-			http.Error(w, "the WAL needs the API key; the read-only key and tokens are not accepted", http.StatusUnauthorized)
+			http.Error(w, needsKey, http.StatusUnauthorized)
 			return
 		}
 		var request Request
@@ -70,7 +71,7 @@ func statusOf(err error) int {
 }
 
 func serve(w http.ResponseWriter, storage string, r Request) error {
-	directory, err := descend(storage, "collections", r.Collection, fmt.Sprint(r.Shard), "wal")
+	directory, err := descend(storage, pathOf(clusterapi.ShardName{Collection: r.Collection, Shard: r.Shard})...)
 	if err != nil {
 		return err
 	}

@@ -182,11 +182,15 @@ func (id *pointID) UnmarshalCBOR(item []byte) error {
 	case typeBytes:
 		var b [16]byte
 		err := decoding.Unmarshal(item, &b)
-		id.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+		id.UUID = formatUUID(b)
 		return err
 	default:
 		return decoding.Unmarshal(item, &id.Num)
 	}
+}
+
+func formatUUID(b [16]byte) string {
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 func (id *pointID) MarshalCBOR() ([]byte, error) {

@@ -9,10 +9,12 @@ import (
 	"io/fs"
 	"math"
 	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
 // ErrCut means that it is not certain that the WAL has all entries after a position.
-var ErrCut = errors.New("the WAL does not continue")
+var ErrCut = clusterapi.ErrLogCut
 
 // Span says which entries a tail has.
 type Span struct {
@@ -24,6 +26,8 @@ type Span struct {
 // Tail is the end of a WAL. It has every entry that was written before it was opened.
 type Tail struct {
 	Span
+	begin  Position
+	end    place
 	files  []file
 	pieces []piece
 }
@@ -115,14 +119,14 @@ func (t *Tail) scan(first, index uint64, begins func(Position) bool) error {
 		if err != nil {
 			return err
 		}
-		if p.begin.Index >= index && begins(p.begin) {
-			begun = true
+		if !begun && p.begin.Index >= index && begins(p.begin) {
+			begun, t.begin = true, p.begin
 		}
 		if begun && p.size > 0 {
 			t.pieces = append(t.pieces, p)
 			t.Entries += p.end.Index - p.begin.Index
 		}
-		t.End = p.end
+		t.End, t.end = p.end, place{p.end, p.offset + p.size}
 	}
 	switch {
 	case begun:
