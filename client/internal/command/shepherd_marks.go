@@ -2,10 +2,13 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"strings"
 
 	"github.com/qdrant/go-client/qdrant"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 )
 
 // Shepherd's keys in the metadata of a collection. They say what goes on with that one collection, and shepherd would
@@ -33,11 +36,12 @@ func belongsToShepherd(collection string) bool {
 	return collection == tokenCollection || strings.HasPrefix(collection, smokePrefix)
 }
 
-// removeShepherdMarks makes the request that of an ordinary collection. The optimizers of a standby's copy are off, and
-// its mark has the primary's setting.
+// removeShepherdMarks makes the request that of an ordinary collection. The mark of a standby's copy has the settings of the
+// primary that the copy may lack.
 func removeShepherdMarks(request *qdrant.CreateCollection) {
 	if mark := request.GetMetadata()[followMark]; mark != nil {
 		setOptimizerThreads(request, primaryThreads(mark.GetStringValue()))
+		restoreWriteLimits(request.GetStrictModeConfig(), mark.GetStringValue())
 	}
 	maps.DeleteFunc(request.GetMetadata(), func(key string, _ *qdrant.Value) bool {
 		return key == restoreMark || strings.HasPrefix(key, followMark) || strings.HasPrefix(key, aliasMark)
@@ -53,4 +57,24 @@ func primaryThreads(mark string) *qdrant.MaxOptimizationThreads {
 		return nil
 	}
 	return qdrant.NewMaxOptimizationThreads(*followed.Threads)
+}
+
+// restoreWriteLimits sets the limits of strict mode that the follower has lifted. Its mark has them as REST does.
+func restoreWriteLimits(strict *qdrant.StrictModeConfig, mark string) {
+	var followed struct {
+		Limits map[string]json.RawMessage `json:"limits"`
+	}
+	if strict == nil || json.Unmarshal([]byte(mark), &followed) != nil {
+		return
+	}
+	for field, value := range followed.Limits {
+		text := fmt.Sprintf(`{%q: %s}`, field, value)
+		if strings.HasSuffix(field, "_config") { // gRPC has a message around a map
+			text = fmt.Sprintf(`{%q: %s}`, field, text)
+		}
+		var limit qdrant.StrictModeConfig
+		if protojson.Unmarshal([]byte(text), &limit) == nil {
+			proto.Merge(strict, &limit)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -46,4 +47,17 @@ func TestACopyOfAStandbysCollectionIsAnOrdinaryOne(t *testing.T) {
 		assert.Equal(t, map[string]any{"owner": "search"}, config["metadata"], name)
 		assert.Equal(t, threads, optimizers["max_optimization_threads"], name)
 	}
+}
+
+func TestACopyOfAStandbysCollectionHasThePrimarysLimits(t *testing.T) {
+	var request qdrant.CreateCollection
+	request.StrictModeConfig = &qdrant.StrictModeConfig{MaxQueryLimit: new(uint32(7)), UpsertMaxBatchsize: new(uint64(1 << 50))}
+	request.Metadata = qdrant.NewValueMap(map[string]any{
+		followMark: `{"limits": {"upsert_max_batchsize": 100, "sparse_config": {"terms": {"max_length": 5}}}}`,
+	})
+	removeShepherdMarks(&request)
+	strict := request.GetStrictModeConfig()
+	assert.EqualValues(t, 7, strict.GetMaxQueryLimit())
+	assert.EqualValues(t, 100, strict.GetUpsertMaxBatchsize())
+	assert.EqualValues(t, 5, strict.GetSparseConfig().GetSparseConfig()["terms"].GetMaxLength())
 }

@@ -69,7 +69,8 @@ const (
 	gib = 1 << 30
 	// An optimization holds its segment twice, and searches need page cache.
 	memoryHeadroom, diskHeadroom = 1.5, 2
-	walOfReplica                 = 64 << 20
+	// walOfReplica is what values-prod.yaml keeps of the write-ahead log, with the open file and one that waits for its removal.
+	walOfReplica = 320 << 20
 	// serverMemory is what a peer needs beside its data, in GiB.
 	serverMemory = 0.5
 	// The number of shards is fixed at creation, so it leaves room for more peers.
