@@ -80,10 +80,10 @@ func TestMakeInstall(t *testing.T) {
 		assert.Contains(t, shell.Type(t, "vector query docs --id 7 --id 1001"), `{"n":7}`)
 		backups, err := minio.Catalog(t, objectstore.Bucket, namespace+"/q-qdrant").List(t.Context())
 		require.NoError(t, err)
-		require.GreaterOrEqual(t, len(backups), 3, "the nightly one may have run too")
+		require.GreaterOrEqual(t, len(backups), 3, "scheduled ones may have run too")
 		assert.EqualValues(t, 1001, backups[len(backups)-1].Points)
 		assert.Contains(t, shell.Type(t, "kubectl get cronjob q-qdrant-backup -o 'jsonpath=suspend={.spec.suspend}'"), "suspend=false")
-		assert.Regexp(t, "kept [34] backups", shell.Type(t, "kubectl shepherd prune"))
+		assert.Regexp(t, "kept [3-6] backups", shell.Type(t, "kubectl shepherd prune"))
 	})
 	step(t, "a second run keeps the values, the keys and the pods", func() {
 		before := podsAndKeys(t, c, namespace)
