@@ -15,7 +15,7 @@ require (
 	github.com/prometheus/common v0.72.1
 	github.com/prometheus/procfs v0.22.0
 	github.com/prometheus/prometheus v0.315.0
-	github.com/qdrant-shepherd/shepherd/client v0.0.0-20270105152835-bdcbeaf6f580
+	github.com/qdrant-shepherd/shepherd/client v0.0.0-20270105202523-077231714fb4
 	github.com/qdrant/go-client v1.19.0
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	github.com/schollz/progressbar/v3 v3.19.1

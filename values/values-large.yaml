@@ -1,4 +1,4 @@
-# 100,000,000 vectors of 768 dimensions. Their replicas take 178.8 GiB of memory and 865.8 GiB of disk, as calculated by
+# 100,000,000 vectors of 768 dimensions. Their replicas take 178.8 GiB of memory and 877.8 GiB of disk, as calculated by
 #   vector size --dimensions 768 --output values --points 100M
 # Use it on top of values-prod.yaml, and never on top of values-recommended.yaml. It applies to new collections.
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-large.yaml

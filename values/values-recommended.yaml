@@ -42,6 +42,10 @@ recovery: {bySidecar: true}
 # Filters get their indexes and graphs their links, and added pods add searches.
 searchTuning: {enabled: true}
 
+# Each replica keeps 256 MiB of its write-ahead log, which a standby and the backups of the log read. A collection keeps the
+# value with which it was created, so it is set before either is turned on.
+wal: {retainClosed: 8}
+
 config:
   cluster:
     # A peer that falls further behind gets a snapshot of the consensus, which can block it for a minute while many replicas

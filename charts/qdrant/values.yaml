@@ -599,7 +599,7 @@ wal:
   # @min: 0
   segmentsAhead: 0
   # -- Full log files that each shard of a new collection keeps. With `backup.incremental.log`, they must hold the writes
-  # between two backups.
+  # between two backups, and with a standby those of its longest outage.
   # @type: integer|null
   # @min: 1
   # @default: 8 with `backup.incremental.log`, otherwise the server's 1
@@ -1075,7 +1075,8 @@ standby:
   # @type: string|null
   # @enum: primary, standby
   role: null
-  # -- REST address of the other region's proxy, such as https://qdrant.eu.example.com:6333.
+  # -- REST address of the other region's proxy, such as https://qdrant.eu.example.com:6333. A primary with it refuses writes
+  # once that region is promoted.
   # @type: string|null
   # @pattern: ^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[1-9][0-9]{0,4})?/?$
   source: null
@@ -1088,21 +1089,23 @@ standby:
   # -- Where `source` is, as `to` entries of a network policy. Empty allows its port and 6333 on every address.
   # @type: []object
   egress: []
-  # -- Time from the start of one cycle to the next. Under writes, each cycle makes the primary optimize a segment of each shard.
+  # -- Time from the start of one cycle to the next. Each cycle copies the points that have changed.
   # @type: duration
-  interval: 1m
-  # -- How long to wait for the primary's replica from which a shard is copied. Another replica costs a full copy.
+  interval: 1s
+  # -- How long to wait for a replica that is away: one of the primary if another costs a whole copy of over 256 MiB, and one of
+  # the standby before a whole copy drops it.
   # @type: duration
   patience: 5m
-  # -- Average bytes per second from the primary, such as 50Mi, kept by pauses between shards. null: unlimited.
+  # -- Average bytes per second from the primary, such as 50Mi, kept by pauses between reads. null: unlimited.
   # @type: size|null
   maxBytesPerSecond: null
-  # -- Recovery point objective: an alert fires if the copied writes are older.
-  # @type: duration
-  rpo: 5m
-  # -- The same for deletes, which wait for the end of the primary's optimizations.
-  # @type: duration
-  deletesRpo: 1h
+  # -- Recovery point objective: an alert fires if the copy is older.
+  # @type: duration|null
+  # @default: five times `interval`, and at least 1m
+  rpo: null
+  # -- Deprecated, and without effect: deletes are as current as writes.
+  # @type: duration|null
+  deletesRpo: null
   # -- The only versions of Qdrant that both regions may run, such as 1.19.0.
   # If it is empty, the follower copies with every version that has not failed `shepherd check --features`.
   # @type: []string

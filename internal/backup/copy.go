@@ -16,7 +16,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // copyShard stores a snapshot of a shard. After a failure it prefers another replica. It returns only errors that concern
@@ -81,12 +80,9 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 	if len(replicas.Active) == 0 {
 		return errors.New("no peer that answers has an Active replica: see shepherd status")
 	}
-	var copied marks.Revision
-	if task.source.followed {
-		copied, err = t.keepNewestCopies(ctx, task, replicas.Active)
-		if err != nil {
-			return err
-		}
+	copied, err := t.prepareCopy(ctx, task, replicas.Active)
+	if err != nil {
+		return err
 	}
 	from, err := t.choose(ctx, task, replicas, tried, &snapshot)
 	if err != nil {
@@ -105,10 +101,8 @@ func (t *taker) attempt(ctx context.Context, task task, tried *attempts) error {
 			return err
 		}
 	}
-	if task.source.followed {
-		if err := t.dateCopy(ctx, task, copied, &snapshot); err != nil {
-			return err
-		}
+	if err := t.dateCopy(ctx, task, copied, &snapshot); err != nil {
+		return err
 	}
 	return t.noteCopied(ctx, task, snapshot)
 }
@@ -136,7 +130,7 @@ func (t *taker) storeReplica(ctx context.Context, task task, from candidate, sna
 	if t.Catalog.Incremental && len(from.stored) == 0 {
 		t.Log.Info("copying shard "+task.String()+" whole: "+from.whyWhole, logfield.Shard(task.String()))
 	}
-	if t.followsLog(task) {
+	if t.WAL != nil {
 		snapshot.Cursor = &catalog.Cursor{Lineage: t.lineage(task), Segments: snapshot.Started, Peer: from.id, Server: from.server}
 	}
 	switch {
@@ -229,7 +223,7 @@ func (t *taker) stream(ctx context.Context, to io.Writer, from candidate, task t
 	}
 
 	status, err := task.status(ctx, at.peer)
-	idle := err == nil && !task.source.followed && status.Queue.IdleSince(from.status.Queue)
+	idle := err == nil && status.Queue.IdleSince(from.status.Queue)
 	estimated := task.source.hidesPoints() || !before.exact || !after.exact
 	return refine(catalog.Counts{Before: before.points, After: after.points, Estimated: estimated, Written: !idle}, from), nil
 }

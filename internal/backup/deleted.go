@@ -19,7 +19,7 @@ import (
 // optimizing has those deletes in its segments. Of any other, the live ids are stored. Where they cannot be read, it
 // waits for the optimizers, unless clients write: then that wait might never end.
 func (t *taker) excludeDeleted(ctx context.Context, task task, from candidate, snapshot *catalog.Snapshot) error {
-	if !from.status.Optimizing() || task.source.followed {
+	if !from.status.Optimizing() {
 		return nil
 	}
 	// A list that lacks hidden points would make a restore delete them.

@@ -25,7 +25,7 @@ type source struct {
 	catalog.Collection
 	// uuid tells it from an earlier collection of the same name. A single server has none.
 	uuid string
-	// followed is true on a standby. Its replicas never optimize, and change without a trace in their update queues.
+	// followed is true on a standby.
 	followed bool
 	// frozen is true in a cluster that neither takes writes nor follows, such as a former primary before its rejoin.
 	frozen bool

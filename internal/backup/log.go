@@ -31,7 +31,7 @@ var errDifferAfterRestart = errors.New("its replicas differ after a restart")
 
 // copyFromLog takes a shard from the last backup and its WAL. It returns false if the segments have to be copied.
 func (t *taker) copyFromLog(ctx context.Context, task task, tried *attempts) (done bool, _ error) {
-	if !t.followsLog(task) {
+	if t.WAL == nil {
 		return false, nil
 	}
 	last, found := t.base.logOf(t.lineage(task))
@@ -96,6 +96,10 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 	case peer == nil:
 		return fmt.Errorf("its replica on peer %s is not Active, or does not answer", cursor.Peer)
 	}
+	copied, err := t.prepareCopy(ctx, task, map[clusterapi.PeerID]*clusterapi.Client{cursor.Peer: peer})
+	if err != nil {
+		return err
+	}
 	server, err := task.checkRestart(ctx, replicas, cursor)
 	if err != nil {
 		return err
@@ -112,6 +116,9 @@ func (t *taker) continueLog(ctx context.Context, task task, snapshot catalog.Sna
 	}
 	if snapshot.Cursor.Unproven && restarted {
 		return clusterclient.Refuse("%w: its server has restarted, and may have replayed a write that had failed", wal.ErrDisagrees)
+	}
+	if err := t.dateCopy(ctx, task, copied, &snapshot); err != nil {
+		return err
 	}
 	snapshot.Ended = time.Now().UTC()
 	t.include(task, snapshot)

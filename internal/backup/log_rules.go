@@ -14,9 +14,6 @@ import (
 
 // This file decides whether a shard continues its log, stays as it is, or gets a copy of its segments.
 
-// followsLog is false on a standby, whose replicas change without entries in their WAL.
-func (t *taker) followsLog(task task) bool { return t.WAL != nil && !task.source.followed }
-
 // lineage changes with each update of the collection that restarts its optimizers, because that can bring deleted points
 // back without an entry in the WAL. It changes with the aliases too, so that none leads to a snapshot that is kept from
 // before it moved.

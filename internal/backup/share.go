@@ -72,7 +72,7 @@ func (t *taker) storeSegments(
 	}
 	err = t.storeSnapshot(ctx, task, from, snapshot, method{
 		open: func(ctx context.Context) (io.ReadCloser, error) {
-			return from.peer.StreamPartialPlain(ctx, task.source.Name, task.shard, segments.Baseline(from.stored))
+			return from.peer.StreamPartial(ctx, task.source.Name, task.shard, segments.Baseline(from.stored))
 		},
 		copy: func(rest io.Writer, stream io.Reader) (err error) {
 			result, err = segments.Splitter{Stored: from.stored, Store: storeOne, Rest: rest, WithoutWAL: withoutWAL}.Split(stream)

@@ -33,34 +33,63 @@ func readRegion(ctx context.Context, m clusterclient.Majority, configs map[strin
 	follows := slices.ContainsFunc(slices.Collect(maps.Values(configs)), marks.IsFollowed)
 	if !follows {
 		readOnly, err := m.Leader.Metadata(ctx, marks.ReadOnly)
-		return region{frozen: readOnly == "true"}, err
+		if err != nil {
+			return region{}, err
+		}
+		terms, err := clusterclient.ReadTerms(ctx, m.Leader)
+		return region{frozen: readOnly == "true" || terms.SteppedDown()}, err
 	}
 	value, err := m.Leader.Metadata(ctx, marks.Uncopied)
 	exists := func(name string) bool { return configs[name] != nil }
 	return region{uncopied: marks.UncopiedNames(value, exists)}, err
 }
 
-// keepNewestCopies removes the replicas of a standby's shard that are behind another, and returns what the rest has.
-func (t *taker) keepNewestCopies(
-	ctx context.Context, task task, active map[clusterapi.PeerID]*clusterapi.Client,
-) (marks.Revision, error) {
-	manifests, err := task.manifests(ctx, active)
-	if err != nil {
-		return marks.Revision{}, err
+// copyState is what the follower has recorded of a standby's shard. It is zero for any other shard.
+type copyState struct {
+	marks.Record
+	// from is the recovery point, which every Active replica has, unless the record is partial.
+	from time.Time
+}
+
+func (t *taker) readCopyState(ctx context.Context, task task) (state copyState, err error) {
+	if !task.source.followed {
+		return state, nil
 	}
-	// The follower writes the record before it changes a replica, so a record that is read later explains each.
-	rec, err := t.followerRecord(ctx, task)
-	if err != nil {
-		return marks.Revision{}, err
-	}
-	has, err := copyToBackUp(rec, manifests)
-	if err != nil {
-		return marks.Revision{}, err
-	}
-	maps.DeleteFunc(active, func(peer clusterapi.PeerID, _ *clusterapi.Client) bool {
-		return marks.Signature(manifests[peer]) != has.Signature
+	err = t.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
+		progress, err := m.Leader.Metadata(ctx, marks.ProgressKey)
+		if err != nil {
+			return err
+		}
+		configs, err := readConfigs(ctx, m.Leader)
+		state.Record = marks.RecordOf(configs[task.source.Name], task.shard)
+		state.from = marks.ProgressOf(progress).RecoveryPoint(task.source.Name, task.shard, state.Record)
+		return err
 	})
-	return has, nil
+	return state, err
+}
+
+// prepareCopy returns the state of a standby's shard before its snapshot, and removes the replicas that are behind another.
+// It refuses a copy of an unknown time, which may be empty. The exception is a halted shard: it may have the last copy of some
+// points, which operators save with a backup.
+func (t *taker) prepareCopy(ctx context.Context, task task, active map[clusterapi.PeerID]*clusterapi.Client) (copyState, error) {
+	state, err := t.readCopyState(ctx, task)
+	if err != nil || !task.source.followed {
+		return state, err
+	}
+	if state.IsPartial() {
+		manifests, err := task.manifests(ctx, active)
+		if err != nil {
+			return state, err
+		}
+		newest, has, _ := state.Newest(manifests)
+		maps.DeleteFunc(active, func(peer clusterapi.PeerID, _ *clusterapi.Client) bool { return !slices.Contains(newest, peer) })
+		state.from = has.Writes
+		state.LacksDeletes = state.LacksDeletes || has.Deletes.Before(has.Writes)
+	}
+	if len(active) == 0 || state.from.IsZero() && state.Halt == "" {
+		return state, clusterclient.Refuse("no replica has a copy of the primary's shard from a known time: see shepherd standby status")
+	}
+	return state, nil
 }
 
 // manifests leaves out a replica that does not answer or could not be loaded, unless that leaves none.
@@ -85,54 +114,23 @@ func (t task) manifests(
 	return manifests, nil
 }
 
-func (t *taker) followerRecord(ctx context.Context, task task) (rec marks.Record, err error) {
-	err = t.Cluster.AtLeader(ctx, func(ctx context.Context, m clusterclient.Majority) error {
-		configs, err := readConfigs(ctx, m.Leader)
-		rec = marks.RecordOf(configs[task.source.Name], task.shard)
-		return err
-	})
-	return rec, err
-}
-
-// copyToBackUp returns the newest revision among the replicas, and refuses one of an unknown time, which may be empty.
-// The exception is a halted shard: it may have the last copy of some points, which operators save with a backup.
-func copyToBackUp(rec marks.Record, manifests map[clusterapi.PeerID]clusterapi.Manifest) (marks.Revision, error) {
-	peer, has, _ := rec.Newest(manifests)
-	usable := !has.Writes.IsZero() || rec.Halt != ""
-	if peer == 0 || !usable {
-		return has, clusterclient.Refuse("no replica has a copy of the primary's shard from a known time: " +
-			"see shepherd standby status")
-	}
-	return has, nil
-}
-
-// dateCopy notes in the snapshot of a standby's shard which state of the primary it has.
-func (t *taker) dateCopy(ctx context.Context, task task, before marks.Revision, snapshot *catalog.Snapshot) error {
-	after, err := t.followerRecord(ctx, task)
-	if err != nil {
-		return err
-	}
-	var suspect string
-	snapshot.Standby, suspect = timesOfCopy(before, after.Is)
-	if suspect != "" {
+// dateCopy notes in a snapshot which state of the primary it has, if it is of a standby.
+func (t *taker) dateCopy(ctx context.Context, task task, before copyState, snapshot *catalog.Snapshot) error {
+	snapshot.Standby = catalog.Standby{Copy: task.source.followed, From: before.from}
+	after, err := t.readCopyState(ctx, task)
+	if suspect := suspectCopy(before, after); err == nil && task.source.followed && suspect != "" {
 		snapshot.Suspect = suspect
 	}
-	return nil
+	return err
 }
 
-// timesOfCopy returns what holds for a snapshot that was taken between two revisions, of which it may have either, and
-// why it may hold deleted points.
-func timesOfCopy(before, after marks.Revision) (times catalog.Standby, suspect string) {
-	times = catalog.Standby{Copy: true, From: before.Writes}
-	if before.Writes.IsZero() {
-		return times, "the standby's copy is of an unknown time"
+// suspectCopy says why a snapshot that was taken between two states may hold deleted points, or returns "".
+func suspectCopy(before, after copyState) string {
+	switch {
+	case before.from.IsZero():
+		return "the standby's copy is of an unknown time"
+	case before.LacksDeletes || after.LacksDeletes || !after.Cleaned.Equal(before.Cleaned):
+		return "the primary was optimizing when the standby copied it"
 	}
-	times.Until = after.Received
-	if before.LacksDeletes() || after.Deletes.Before(before.Writes) {
-		suspect = "the primary was optimizing when the standby copied it"
-		if !before.Deletes.IsZero() && !after.Deletes.IsZero() {
-			suspect += ", so it may lack the deletes since " + before.Deletes.UTC().Format(time.RFC3339)
-		}
-	}
-	return times, suspect
+	return ""
 }

@@ -17,13 +17,10 @@ import (
 
 func minute(n int) time.Time { return time.Date(2026, 1, 1, 0, n, 0, 0, time.UTC) }
 
-// copiedIn returns the revision of a stub's replica with a version, which was copied in the minute of that number.
+// copiedIn returns the partial revision of a stub's replica with a version, which was copied in the minute of that number.
 func copiedIn(version int) marks.Revision {
-	return marks.Revision{
-		Signature:     marks.Signature(clusterapi.Manifest{"s": {Version: uint64(version)}}),
-		RecoveryPoint: marks.RecoveryPoint{Writes: minute(version), Deletes: minute(version)},
-		Received:      minute(version).Add(time.Second),
-	}
+	signature := marks.Signature(clusterapi.Manifest{"s": {Version: uint64(version)}})
+	return marks.Revision{Signature: signature, Writes: minute(version), Deletes: minute(version)}
 }
 
 // followed is a standby's copy, whose replicas have the version 7.
@@ -36,7 +33,12 @@ type followed struct {
 func newFollowed(t *testing.T) *followed {
 	t.Helper()
 	s := newScene(t)
-	return &followed{s.cluster.Add("c"), marks.Record{Source: 9, Is: copiedIn(7), Was: copiedIn(6)}, s}
+	return &followed{s.cluster.Add("c"), marks.Record{Version: marks.RecordVersion, Writes: minute(7)}, s}
+}
+
+// partial gives it the record of a follower that sent partial snapshots.
+func (f *followed) partial(is, was marks.Revision) {
+	f.Record = marks.Record{PartialRecord: marks.PartialRecord{Source: 9, Is: is, Was: was}}
 }
 
 func (f *followed) storeRecord() {
@@ -48,28 +50,35 @@ func (f *followed) storeRecord() {
 
 func TestABackupOfAStandbyHasTheTimeOfItsCopy(t *testing.T) {
 	t.Parallel()
-	advance := func(f *followed) { f.Is, f.Was = copiedIn(8), copiedIn(7) }
-	for name, c := range map[string]struct {
-		arrange     func(*followed)
-		from, until int
-		suspect     int
-	}{
-		"current":                   {func(*followed) {}, 7, 7, 0},
-		"the next is not applied":   {advance, 7, 8, 0},
-		"after a change of indexes": {func(f *followed) { f.Is, f.Altered = copiedIn(5), true }, 5, 5, 0},
-		"the deletes lag":           {func(f *followed) { f.Is.Deletes = minute(6) }, 7, 7, 1},
-		"the deletes have no time":  {func(f *followed) { f.Is.Deletes = time.Time{} }, 7, 7, 1},
-		"an old replica is the fullest": {
-			func(f *followed) { f.Replica(1).Content = clusterstub.Content{Version: 2, IDs: []int{1, 2, 3, 4, 5}} }, 7, 7, 0,
-		},
-		"a replica is not loaded": {func(f *followed) { f.Replica(1).Version = 0 }, 7, 7, 0},
-		"an optimizing source meanwhile": {func(f *followed) {
+	meanwhile := func(change func(*followed)) func(*followed) {
+		return func(f *followed) {
 			f.cluster.On("/snapshot ", func() {
-				advance(f)
-				f.Is.Deletes = time.Time{}
+				change(f)
 				f.storeRecord()
 			})
-		}, 7, 8, 1},
+		}
+	}
+	progress := func(text string) func(*followed) {
+		return func(f *followed) { f.cluster.Metadata["shepherd-standby-progress-v1"] = text }
+	}
+	for name, c := range map[string]struct {
+		arrange       func(*followed)
+		from, suspect int
+	}{
+		"current":                      {func(*followed) {}, 7, 0},
+		"idle since":                   {progress(`{"writes": "2026-01-01T00:09:00Z"}`), 9, 0},
+		"older than the others":        {progress(`{"writes": "2026-01-01T00:09:00Z", "older": {"c/0": "2026-01-01T00:08:00Z"}}`), 8, 0},
+		"it advances meanwhile":        {meanwhile(func(f *followed) { f.Writes = minute(8) }), 7, 0},
+		"a whole copy lacks deletes":   {func(f *followed) { f.LacksDeletes = true }, 7, 1},
+		"one does meanwhile":           {meanwhile(func(f *followed) { f.LacksDeletes = true }), 7, 1},
+		"one has done so meanwhile":    {meanwhile(func(f *followed) { f.Cleaned = minute(8) }), 7, 1},
+		"partial, and not applied":     {func(f *followed) { f.partial(copiedIn(8), copiedIn(7)) }, 7, 0},
+		"partial, after a new index":   {func(f *followed) { f.partial(copiedIn(5), copiedIn(4)); f.Altered = true }, 5, 0},
+		"partial, and lacking deletes": {func(f *followed) { f.partial(copiedIn(7), copiedIn(6)); f.Is.Deletes = minute(6) }, 7, 1},
+		"partial, with an old replica that is the fullest": {func(f *followed) {
+			f.partial(copiedIn(7), copiedIn(6))
+			f.Replica(1).Content = clusterstub.Content{Version: 2, IDs: []int{1, 2, 3, 4, 5}}
+		}, 7, 0},
 	} {
 		f := newFollowed(t)
 		c.arrange(f)
@@ -80,22 +89,40 @@ func TestABackupOfAStandbyHasTheTimeOfItsCopy(t *testing.T) {
 		require.NoError(t, err)
 		b := list[0]
 		assert.Equal(t, minute(c.from), b.RecoveryPoint(), name)
-		assert.Equal(t, copiedIn(c.until).Received, b.LastWrite(), name)
+		assert.False(t, b.LastWrite().Before(b.Started), name)
 		assert.Equal(t, c.suspect, b.Suspect, name)
 		assert.EqualValues(t, 4, b.Points, name)
 		assert.Contains(t, b.Caveat(), "of a standby, and has the primary's writes up to 2026-01-01T00:0", name)
 	}
 }
 
+func TestTheBackupOfAnOptimizingStandbyListsItsLiveIDs(t *testing.T) {
+	t.Parallel()
+	f := newFollowed(t)
+	f.storeRecord()
+	for _, replica := range f.Shards[0].Replicas {
+		replica.Status = "yellow"
+	}
+	_, err := f.Take(t.Context(), TakeOptions{})
+	require.NoError(t, err)
+	list, err := f.Catalog.List(t.Context())
+	require.NoError(t, err)
+	contents, err := f.Catalog.Contents(t.Context(), list[0], nil)
+	require.NoError(t, err)
+	assert.NotEmpty(t, contents.Collections[0].Shards[0].Live)
+}
+
 func TestACopyOfAnUnknownTimeMakesABackupPartial(t *testing.T) {
 	t.Parallel()
 	for name, arrange := range map[string]func(*followed){
-		"the first is not applied": func(f *followed) { f.Is, f.Was = copiedIn(8), marks.Revision{Signature: f.Is.Signature} },
-		"all replicas are old":     func(f *followed) { f.Is, f.Was = copiedIn(9), copiedIn(8) },
-		"it differs":               func(f *followed) { f.Faulty = true },
+		"the first has not ended":       func(f *followed) { f.Record = marks.Record{Replacing: []clusterapi.PeerID{1}} },
+		"it differs":                    func(f *followed) { f.Writes = time.Time{} },
+		"partial, and all are old":      func(f *followed) { f.partial(copiedIn(9), copiedIn(8)) },
+		"partial, after a failed audit": func(f *followed) { f.partial(copiedIn(7), copiedIn(6)); f.Faulty = true },
 	} {
 		f := newFollowed(t)
 		f.cluster.Add("own")
+		f.cluster.Metadata[marks.ProgressKey] = `{"writes": "2026-01-01T00:09:00Z"}`
 		arrange(f)
 		f.storeRecord()
 		_, err := f.Take(t.Context(), TakeOptions{})
@@ -107,7 +134,7 @@ func TestACopyOfAnUnknownTimeMakesABackupPartial(t *testing.T) {
 func TestAHaltedCopyIsSavedWithoutATime(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t)
-	f.Is, f.Halt = copiedIn(5), "somebody has written to it"
+	f.Writes, f.Halt = time.Time{}, "the primary has lost it"
 	f.storeRecord()
 	taken, err := f.Take(t.Context(), TakeOptions{})
 	require.NoError(t, err)
@@ -166,16 +193,18 @@ func TestACollectionWithoutACopyMakesABackupPartial(t *testing.T) {
 func TestAFormerPrimaryIsNoCurrentCopy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		readOnly       string
-		follows, dated bool
+		readOnly, rival string
+		follows, dated  bool
 	}{
-		"a primary":         {"false", false, true},
-		"before its rejoin": {"true", false, false},
-		"after its rejoin":  {"true", true, true},
+		"a primary":           {"false", "", false, true},
+		"it has stepped down": {"false", "1", false, false},
+		"before its rejoin":   {"true", "", false, false},
+		"after its rejoin":    {"true", "", true, true},
 	} {
 		f := newFollowed(t)
 		f.cluster.Add("own")
 		f.cluster.Metadata["shepherd-standby-fenced-v1"] = c.readOnly
+		f.cluster.Metadata["shepherd-standby-rival-v1"] = c.rival
 		if c.follows {
 			f.storeRecord()
 		}

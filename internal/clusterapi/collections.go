@@ -247,9 +247,18 @@ func (c *Client) Nearest(ctx context.Context, collection, using string, vector j
 // StreamShard returns a snapshot of this peer's replica of a shard as a tar, which the server writes while the caller
 // reads. If the server fails on the way, the stream ends without an error. It also ends after five minutes without a read.
 func (c *Client) StreamShard(ctx context.Context, collection string, shard ShardID) (io.ReadCloser, error) {
-	act := fmt.Sprintf("streaming shard %d of collection %s", shard, collection)
 	// Go asks for gzip by default, and the server would spend its processors on that.
-	return c.send(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), http.Header{"Accept-Encoding": {"identity"}}, nil)
+	return c.streamShard(ctx, collection, shard, "identity")
+}
+
+// StreamShardCompressed is StreamShard, and asks for zstd. A gateway may drop that wish.
+func (c *Client) StreamShardCompressed(ctx context.Context, collection string, shard ShardID) (io.ReadCloser, error) {
+	return c.streamShard(ctx, collection, shard, "zstd")
+}
+
+func (c *Client) streamShard(ctx context.Context, collection string, shard ShardID, encoding string) (io.ReadCloser, error) {
+	act := fmt.Sprintf("streaming shard %d of collection %s", shard, collection)
+	return c.send(ctx, act, http.MethodGet, collectionPath(collection, "shards", fmt.Sprint(shard), "snapshot"), http.Header{"Accept-Encoding": {encoding}}, nil)
 }
 
 // ReadSnapshot has this peer write a snapshot of a collection, passes its tar to a function, and deletes it again. Unlike

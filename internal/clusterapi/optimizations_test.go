@@ -45,8 +45,5 @@ func TestOnlyItsLogShowsThatAYellowReplicaIsNotOptimizing(t *testing.T) {
 		status, err := client.OptimizerStatus(t.Context(), "c", 0)
 		require.NoError(t, err, name)
 		assert.Equal(t, c.idle, status.OptimizersIdle(), name)
-		details, err := client.OptimizerDetails(t.Context())
-		require.NoError(t, err, name)
-		assert.Equal(t, c.idle, details["c"].Shards[0].Local.OptimizersIdle(), name)
 	}
 }

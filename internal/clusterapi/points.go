@@ -20,10 +20,10 @@ func (c *Client) Upsert(ctx context.Context, collection string, points ...Object
 	return err
 }
 
-// Rewrite replaces a point in all replicas, and waits for it. The shard key is nil without custom sharding.
-func (c *Client) Rewrite(ctx context.Context, collection string, shardKey json.RawMessage, point Point) error {
-	request := Object{"points": []Point{point}, "shard_key": shardKey}
-	_, err := c.call(ctx, "rewriting point "+point.ID.String()+" of collection "+collection, http.MethodPut, collectionPath(collection, "points")+"?wait=true", request)
+// Rewrite replaces points in all replicas, and waits for it. The shard key is nil without custom sharding.
+func (c *Client) Rewrite(ctx context.Context, collection string, shardKey json.RawMessage, points ...Point) error {
+	request := Object{"points": points, "shard_key": shardKey}
+	_, err := c.call(ctx, "rewriting points of collection "+collection, http.MethodPut, collectionPath(collection, "points")+"?wait=true", request)
 	return err
 }
 

@@ -21,7 +21,7 @@ type ReplicaStatus struct {
 	PayloadsBytes int64 `json:"payloads_size_bytes"`
 	// NoOptimizers is true if max_optimization_threads is 0. Only Client.ReplicaStatus sets it.
 	NoOptimizers bool `json:"-"`
-	// Optimizations is set only by Client.OptimizerStatus and Client.OptimizerDetails.
+	// Optimizations is set only by Client.OptimizerStatus.
 	Optimizations Optimizations `json:"optimizations"`
 }
 

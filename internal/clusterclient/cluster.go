@@ -3,6 +3,7 @@
 package clusterclient
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -28,6 +29,8 @@ type Cluster struct {
 	Reach func(clusterapi.Peer) *clusterapi.Client
 	// Patience is how long a step is repeated after its first failure, for example while a pod restarts.
 	Patience time.Duration
+	// AskTimeout bounds the question of who the peers are, unless it is 0.
+	AskTimeout time.Duration
 }
 
 // views has what each peer that answers reports of the cluster.
@@ -64,7 +67,7 @@ func ask[T any](
 // views asks the seeds, and then the other peers that they list. Beside the views, it returns the error of a peer that
 // does not answer.
 func (c Cluster) views(ctx context.Context) (views, error) {
-	found, seedErr := ask(ctx, c.Seeds, (*clusterapi.Client).Cluster)
+	found, seedErr := ask(ctx, c.Seeds, c.view)
 	if len(found) == 0 {
 		return nil, seedErr
 	}
@@ -74,12 +77,18 @@ func (c Cluster) views(ctx context.Context) (views, error) {
 		}
 		return found, seedErr
 	}
-	more, err := ask(ctx, c.others(found), (*clusterapi.Client).Cluster)
+	more, err := ask(ctx, c.others(found), c.view)
 	maps.Copy(found, more)
 	if err != nil {
 		return found, err
 	}
 	return found, seedErr
+}
+
+func (c Cluster) view(peer *clusterapi.Client, ctx context.Context) (clusterapi.Cluster, error) { //nolint:revive // the form of a method expression
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.AskTimeout, askTimeout))
+	defer cancel()
+	return peer.Cluster(ctx)
 }
 
 // checkOneCluster refuses servers that have no peer in common. Each step could otherwise ask another cluster, and miss

@@ -20,6 +20,8 @@ type Majority struct {
 	Single bool
 	// Commit is the latest raft commit among the peers.
 	Commit uint64
+	// Lags is true if one of them has an earlier commit, or has not applied it.
+	Lags bool
 }
 
 func isMajority(peers, size int) bool { return 2*peers > size }
@@ -59,6 +61,10 @@ func (all views) followersOf(candidate *clusterapi.Client) Majority {
 			m.Peers[view.PeerID] = client
 			m.Commit = max(m.Commit, view.Raft.Commit)
 		}
+	}
+	for _, client := range m.Peers {
+		raft := all[client].Raft
+		m.Lags = m.Lags || raft.Commit != m.Commit || raft.PendingOperations > 0
 	}
 	m.Leader = m.Peers[own.PeerID]
 	return m

@@ -128,3 +128,25 @@ func Index(schema any) map[string]any {
 	}
 	return map[string]any{"type": schema}
 }
+
+// Requantizes reports whether the server changes a vector that it has returned when it stores that again, as with turbo4.
+func Requantizes(config object) bool {
+	vectors := DenseVectors(config)
+	for name := range vectors {
+		if vectors.Child(name)["datatype"] == "turbo4" {
+			return true
+		}
+	}
+	return false
+}
+
+// RetainedMiB returns how much of its WAL each replica keeps at least.
+func RetainedMiB(config object) int {
+	wal := config.Child("wal_config")
+	return Number(wal["wal_capacity_mb"]) * max(1, Number(wal["wal_retain_closed"]))
+}
+
+// AllowsFilters reports whether a read may have a condition at all.
+func (s Strict) AllowsFilters() bool {
+	return fmt.Sprint(s["filter_max_conditions"]) != "0" && fmt.Sprint(s["condition_max_size"]) != "0"
+}

@@ -82,7 +82,7 @@ func Update(have, want object) object {
 		delete(params, "write_consistency_factor")
 	}
 
-	strict := object{"enabled": false}
+	strict := map[string]any{"enabled": false}
 	maps.Copy(strict, want.Child("strict_mode_config"))
 	request := object{
 		"params":              params,

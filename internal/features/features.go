@@ -37,13 +37,14 @@ var (
 	Incremental  = Feature{"incremental", "incremental backups copy every shard whole", newestOnly}
 	Log          = Feature{"log", "backups copy segments instead of the WAL", newestOnly}
 	Standby      = Feature{"standby", "the follower copies nothing", newestOnly}
+	Changes      = Feature{"changes", "the follower of another region copies changed shards whole", newestOnly}
 	Audit        = Feature{"audit", "shepherd audit cannot search the logs through the server", bothTested}
 	LoneWrites   = Feature{"lone-writes", "the sidecars neither fence nor report a server that acknowledges writes alone", bothTested}
 	PowerLoss    = Feature{"power-loss", "replicas are only compared after a power loss, and not recovered", bothTested}
 )
 
 // All is the list from which the check, its output and its documentation come.
-var All = []Feature{Moves, Comparisons, Indexing, SearchTuning, Backups, Restores, Standby, Audit, LoneWrites, PowerLoss, Incremental, Log}
+var All = []Feature{Moves, Comparisons, Indexing, SearchTuning, Backups, Restores, Standby, Changes, Audit, LoneWrites, PowerLoss, Incremental, Log}
 
 // Is reports whether two features are the same.
 func (f Feature) Is(other Feature) bool { return f.Name == other.Name }

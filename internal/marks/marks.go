@@ -68,12 +68,16 @@ func Has(config clusterapi.Object, key string) bool {
 
 // Followed says that a collection is a copy of one on the primary.
 type Followed struct {
-	// UUID is that of the primary's collection, and Threads its max_optimization_threads. The copy has 0.
+	// UUID is that of the primary's collection, and Threads its max_optimization_threads. A copy has 0 while one of its shards
+	// has a record of the first version.
 	UUID    string `json:"uuid"`
 	Threads any    `json:"threads"`
-	// Schema and Settings are digests of what was last applied.
-	Schema   string `json:"schema,omitempty"`
-	Settings string `json:"settings,omitempty"`
+	// Limits are those of strict mode that would refuse the follower's writes. The copy has none.
+	Limits clusterapi.Object `json:"limits,omitempty"`
+	// The others are digests of what was last applied. A change of Optimizers makes the server recreate them.
+	Schema     string `json:"schema,omitempty"`
+	Settings   string `json:"settings,omitempty"`
+	Optimizers string `json:"optimizers,omitempty"`
 }
 
 // FollowedOf returns the value of Follow in the configuration of a collection.
@@ -98,7 +102,8 @@ func Unfollow(config clusterapi.Object) clusterapi.Object {
 	}
 	metadata := maps.Clone(collectionconfig.Metadata(config))
 	maps.DeleteFunc(metadata, func(key string, _ any) bool { return OfFollower(key) })
-	return collectionconfig.WithThreads(collectionconfig.WithMetadata(config, metadata), f.Threads)
+	config = collectionconfig.WithLimits(collectionconfig.WithMetadata(config, metadata), f.Limits)
+	return collectionconfig.WithThreads(config, f.Threads)
 }
 
 // CheckWritable returns an error while a collection belongs to a restore or to the follower.

@@ -4,45 +4,48 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"maps"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 )
 
-// RecoveryPoint says how current a standby's copy is. It has every write that the primary acknowledged before Writes,
-// and every delete before Deletes. Both are by the follower's clock, and zero if unknown.
-type RecoveryPoint struct {
-	Writes  time.Time `json:"writes,omitzero"`
-	Deletes time.Time `json:"deletes,omitzero"`
-}
+// RecordVersion is that of a Record which the follower writes.
+const RecordVersion = 2
 
-// LacksDeletes reports whether the copy may have points that the primary had deleted by the time of its writes.
-func (p RecoveryPoint) LacksDeletes() bool { return p.Deletes.Before(p.Writes) }
-
-// Revision is a state of a shard.
-type Revision struct {
-	Signature string `json:"signature"`
-	RecoveryPoint
-	// Received is when its snapshot had arrived, so it has no later write. Earlier releases have not recorded it.
-	Received time.Time `json:"received,omitzero"`
-}
-
-// Record is what the metadata of a copy says of one shard. It is written before the replicas change, so each replica
-// has Is or Was, unless it was away.
+// Record is what the metadata of a copy says of one shard. Times are by the follower's clock.
+//
+// The follower of the first version finds none of its fields here but Halt, so it copies the shard whole, or stays halted.
 type Record struct {
-	// Source is the primary's peer whose replica Is came from, and Commit the primary's raft commit at that time.
-	Source clusterapi.PeerID `json:"source"`
-	Commit uint64            `json:"commit"`
-	Is     Revision          `json:"is"`
-	Was    Revision          `json:"was"`
-	// Altered is true if the replicas have the points of Is, but a change of the schema may have changed their
-	// signatures.
-	Altered bool `json:"altered,omitempty"`
-	// Faulty is true from a failed spot check until the shard is copied whole.
-	Faulty bool `json:"faulty,omitempty"`
+	// Version is 0 until the first whole copy has reached all replicas. PartialRecord may hold until then.
+	Version int `json:"version,omitempty"`
+	PartialRecord
+
+	// Writes is the recovery point: the shard has every change that the primary acknowledged before. It is zero if unknown.
+	Writes time.Time `json:"writes,omitzero"`
+	// Logs has a position in the WAL of some of the primary's replicas. The entries after it name every point in which the copy
+	// may differ from that replica. Peer is the replica that is being followed.
+	Logs map[clusterapi.PeerID]clusterapi.LogPosition `json:"logs,omitempty"`
+	Peer clusterapi.PeerID                            `json:"peer,omitempty"`
+
+	// Replacing has the standby's replicas in the order in which a whole copy replaces them, until it has reached all.
+	// Copied is when the last one had.
+	Replacing []clusterapi.PeerID `json:"replacing,omitempty"`
+	Copied    time.Time           `json:"copied,omitzero"`
+	// LacksDeletes is true while a whole copy may have brought points back that the primary had deleted, even before Writes.
+	// Cleaned is when that last ended.
+	LacksDeletes bool      `json:"lacksDeletes,omitempty"`
+	Cleaned      time.Time `json:"cleaned,omitzero"`
+	// Transferred is true while a transfer on the primary may have deleted points after Writes, which its WAL does not name.
+	Transferred bool `json:"transferred,omitempty"`
+	// Hidden is true from when the primary has prevent_unoptimized until it has indexed the points that this hides.
+	Hidden bool `json:"hidden,omitempty"`
+
+	// NextID and NextPoint are where the audits of the ids and of whole points go on.
+	NextID    *clusterapi.PointID `json:"nextId,omitempty"`
+	NextPoint *clusterapi.PointID `json:"nextPoint,omitempty"`
+
 	// Halt says why the shard is not copied until a rejoin. It outlasts its cause.
 	Halt string `json:"halt,omitempty"`
 }
@@ -50,53 +53,41 @@ type Record struct {
 // RecordOf returns the record of a shard in the configuration of a copy. It is zero before the first copy.
 func RecordOf(config clusterapi.Object, id clusterapi.ShardID) (r Record) {
 	text, _ := collectionconfig.Metadata(config)[RecordKey(id)].(string)
-	_ = json.Unmarshal([]byte(text), &r) // an unreadable record promises nothing
+	if json.Unmarshal([]byte(text), &r) != nil || r.Version > RecordVersion {
+		return Record{Halt: r.Halt} // it promises nothing
+	}
 	return r
 }
 
-// Newest returns the replica with the latest points, or 0 if none is loaded. known is false if the record explains no
-// replica.
-func (r Record) Newest(
-	manifests map[clusterapi.PeerID]clusterapi.Manifest,
-) (peer clusterapi.PeerID, has Revision, known bool) {
-	if r.Faulty {
-		r.Is.RecoveryPoint = RecoveryPoint{}
-		r.Was.RecoveryPoint = RecoveryPoint{}
-	}
-	notLoaded := func(peer clusterapi.PeerID) bool { return len(manifests[peer]) == 0 }
-	loaded := slices.DeleteFunc(slices.Sorted(maps.Keys(manifests)), notLoaded)
-	if len(loaded) == 0 {
-		return 0, Revision{}, false
-	}
-	for _, recorded := range []Revision{r.Is, r.Was} {
-		for _, peer := range loaded {
-			if Signature(manifests[peer]) == recorded.Signature {
-				return peer, recorded, true
-			}
-		}
-	}
-	peer = loaded[len(loaded)-1]
-	if r.Altered {
-		has = r.Is
-	}
-	has.Signature = Signature(manifests[peer])
-	neverCopied := r == Record{}
-	return peer, has, r.Altered || neverCopied
+// IsPartial reports whether PartialRecord holds.
+func (r Record) IsPartial() bool { return r.Version == 0 && r.Source != 0 }
+
+// Progress has later recovery points than the records, which are stored only for shards that change. It covers all shards
+// whose Record has a time.
+type Progress struct {
+	// Writes holds for the shards that are not in Older, whose keys are COLLECTION/SHARD.
+	Writes time.Time            `json:"writes"`
+	Older  map[string]time.Time `json:"older,omitempty"`
 }
 
-// Signature identifies the points of a replica. It is empty if the replica could not be loaded. It ignores segments of
-// version 0, which were never written to, and which the server adds by itself.
-func Signature(m clusterapi.Manifest) string {
-	if len(m) == 0 {
-		return ""
+// ProgressOf reads a value of ProgressKey.
+func ProgressOf(text string) (p Progress) {
+	if json.Unmarshal([]byte(text), &p) != nil {
+		return Progress{}
 	}
-	versions := map[string]uint64{}
-	for id, segment := range m {
-		if segment.Version > 0 {
-			versions[id] = segment.Version
-		}
+	return p
+}
+
+// RecoveryPoint returns the latest one that is known of a shard.
+func (p Progress) RecoveryPoint(collection string, id clusterapi.ShardID, r Record) time.Time {
+	later, isOlder := p.Older[fmt.Sprintf("%s/%d", collection, id)]
+	if !isOlder {
+		later = p.Writes
 	}
-	return Digest(versions)
+	if r.Version == 0 || r.Writes.IsZero() || later.Before(r.Writes) {
+		return r.Writes
+	}
+	return later
 }
 
 // Digest identifies a value by its JSON. Digests are stored, so their calculation never changes.

@@ -1,6 +1,8 @@
 package standby
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -10,7 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// board collects the status while a cycle runs.
+// board collects the status while the cycles run.
 type board struct {
 	metrics
 	mu          sync.Mutex
@@ -20,15 +22,51 @@ type board struct {
 }
 
 type entry struct {
-	CollectionStatus
-	shards map[clusterapi.ShardID]RecoveryPoint
+	name    string
+	problem error
+	dropped string
+	notes   notes
+	shards  map[clusterapi.ShardID]shardStatus
 	// defined is when the primary last had no other shards.
 	defined time.Time
 }
 
+// shardStatus is the result of the last work on a shard.
+type shardStatus struct {
+	writes  time.Time
+	bytes   int64
+	whole   wholeCost
+	problem error
+}
+
+// firstProblem prefers a halt.
+func (e *entry) firstProblem() error {
+	first := e.problem
+	for _, id := range slices.Sorted(maps.Keys(e.shards)) {
+		if problem := e.shards[id].problem; problem != nil && (first == nil || halted(problem) && !halted(first)) {
+			first = fmt.Errorf("%s: %w", shardName{e.name, id}, problem)
+		}
+	}
+	return first
+}
+
+// recoveryPoint is that of the oldest shard.
+func (e *entry) recoveryPoint() time.Time {
+	if len(e.shards) == 0 {
+		return e.defined
+	}
+	return slices.MinFunc(slices.Collect(maps.Values(e.shards)), func(a, b shardStatus) int { return a.writes.Compare(b.writes) }).writes
+}
+
 func (e *entry) status() CollectionStatus {
-	s := e.CollectionStatus
-	s.RecoveryPoint = oldest(slices.Collect(maps.Values(e.shards)), e.defined)
+	problem, at := e.firstProblem(), e.recoveryPoint()
+	s := CollectionStatus{Name: e.name, Writes: at, Deletes: at, Problem: message(problem), Halted: halted(problem), Dropped: e.dropped}
+	var whole wholeCost
+	for _, shard := range e.shards {
+		s.Bytes += shard.bytes
+		whole = wholeCost{whole.bytes + shard.whole.bytes, whole.took + shard.whole.took, whole.outrun || shard.whole.outrun}
+	}
+	s.Notes = e.notes.texts(whole)
 	return s
 }
 
@@ -46,7 +84,7 @@ func (b *board) update(change func(*Status)) {
 func (b *board) with(name string, change func(*entry)) {
 	b.update(func(*Status) {
 		if b.collections[name] == nil {
-			b.collections[name] = &entry{CollectionStatus: CollectionStatus{Name: name}}
+			b.collections[name] = &entry{name: name, shards: map[clusterapi.ShardID]shardStatus{}}
 		}
 		change(b.collections[name])
 	})
@@ -54,11 +92,9 @@ func (b *board) with(name string, change func(*entry)) {
 
 // list makes the collections those of the primary, and the copies.
 func (b *board) list(standby, primary observation) {
-	for _, c := range b.snapshot().Collections {
-		if !marks.IsFollowed(standby.config(c.Name)) && !primary.has(c.Name) {
-			b.forget(c.Name)
-		}
-	}
+	b.update(func(*Status) {
+		maps.DeleteFunc(b.collections, func(name string, _ *entry) bool { return !marks.IsFollowed(standby.config(name)) && !primary.has(name) })
+	})
 	for _, name := range primary.lasting() {
 		b.with(name, func(*entry) {})
 	}
@@ -73,18 +109,11 @@ func (b *board) knownObjections() (list []objection) {
 	return list
 }
 
-func (b *board) forgetAll() {
-	b.update(func(*Status) { clear(b.collections) })
-	b.setObjections(nil)
-}
-
 func (b *board) forget(name string) { b.update(func(*Status) { delete(b.collections, name) }) }
-
-func (b *board) begin(name string) { b.with(name, func(e *entry) { e.Bytes = 0 }) }
 
 func (b *board) setShards(c details) {
 	b.with(c.Name, func(e *entry) {
-		shards := map[clusterapi.ShardID]RecoveryPoint{}
+		shards := map[clusterapi.ShardID]shardStatus{}
 		for _, s := range c.Shards {
 			shards[s.ID] = e.shards[s.ID]
 		}
@@ -92,34 +121,62 @@ func (b *board) setShards(c details) {
 	})
 }
 
-func (b *board) setDefined(name string, at time.Time) {
-	b.with(name, func(e *entry) { e.defined = at })
+func (b *board) setShard(s shardName, status shardStatus) {
+	b.with(s.collection, func(e *entry) { e.shards[s.id] = status })
+}
+
+func (b *board) setDefined(name string, at time.Time, n notes) {
+	b.with(name, func(e *entry) { e.defined, e.notes = at, n })
 }
 
 func (b *board) setDropped(name, dropped string) (changed bool) {
 	b.with(name, func(e *entry) {
-		changed = e.Dropped != dropped
-		e.Dropped = dropped
+		changed = e.dropped != dropped
+		e.dropped = dropped
 	})
 	return changed
 }
 
-func (b *board) setPoint(s shardName, p RecoveryPoint) {
-	b.with(s.collection, func(e *entry) { e.shards[s.id] = p })
-}
-
-func (b *board) received(name string, bytes int64) {
-	b.bytes.Add(float64(bytes))
-	b.with(name, func(e *entry) { e.Bytes += bytes })
-}
-
-func (b *board) conclude(name string, err error) {
-	b.with(name, func(e *entry) { e.Problem, e.Halted = message(err), halted(err) })
-}
+// conclude sets the problem that concerns all shards of a collection.
+func (b *board) conclude(name string, err error) { b.with(name, func(e *entry) { e.problem = err }) }
 
 func (b *board) halted(name string) (is bool) {
-	b.with(name, func(e *entry) { is = e.Halted })
+	b.with(name, func(e *entry) { is = halted(e.firstProblem()) })
 	return is
+}
+
+func (b *board) problemsOf(names []string) (all error) {
+	for _, name := range names {
+		b.with(name, func(e *entry) {
+			if err := e.firstProblem(); err != nil {
+				all = errors.Join(all, fmt.Errorf("collection %s: %w", name, err))
+			}
+		})
+	}
+	return all
+}
+
+// copiedUntil returns the collections that have no problem, and every change from before a time.
+func (b *board) copiedUntil(t time.Time) map[string]bool {
+	copied := map[string]bool{}
+	b.update(func(*Status) {
+		for name, e := range b.collections {
+			copied[name] = e.firstProblem() == nil && !e.recoveryPoint().Before(t)
+		}
+	})
+	return copied
+}
+
+func (b *board) recoveryPoints() map[shardName]time.Time {
+	points := map[shardName]time.Time{}
+	b.update(func(*Status) {
+		for name, e := range b.collections {
+			for id, s := range e.shards {
+				points[shardName{name, id}] = s.writes
+			}
+		}
+	})
+	return points
 }
 
 func (b *board) snapshot() Status {

@@ -4,159 +4,122 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/qdrant-shepherd/shepherd/client/wait"
-	"github.com/qdrant-shepherd/shepherd/internal/features"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// observationLife is how long an observation of the primary is used. Recovery points have the time of the observation.
-const observationLife = 15 * time.Second
-
-// cycle is one pass over all collections.
+// cycle is one pass over all collections. Its fields do not change once its work has begun.
 type cycle struct {
 	*Follower
 	standby, primary observation
-	// at is the time of the last observation in which the primary had no shard that the current collection's copy lacks.
-	at time.Time
-	// final is true while clients wait for a promotion. Then there are no pauses and no spot checks.
+	// ends were read after the observation of the primary.
+	ends map[shardName]ends
+	// distrust says why the entries of the primary's WALs cannot be followed, or is nil.
+	distrust error
+	// final is true while clients wait for a promotion. Then there are no pauses and no audits.
 	final bool
+	// closedSince is when such a promotion first found that the primary refuses writes.
+	closedSince time.Time
+
+	started sync.WaitGroup
 	// busy says why another cycle may find more, even if clients no longer write.
-	busy string
-	// report is the primary's, and objections are those to its collections and declarations.
-	report     Report
-	objections []objection
+	busy atomic.Pointer[string]
+	// queues has a function for each peer of the primary, which reads its telemetry once.
+	queues map[peerID]func() (map[string]details, error)
 }
 
-// run returns nil if every collection of the primary was copied.
-func (c *cycle) run(ctx context.Context) error {
-	aliases, err := c.begin(ctx)
-	c.board.setProblem(err)
+// run returns nil if no collection has a problem. It waits for its work until a channel has an element.
+func (c *cycle) run(ctx context.Context, impatient <-chan time.Time) error {
+	// An observation from before the end of some work may lack what that has defined.
+	working := c.workingCollections()
+	err := c.begin(ctx, working)
 	if err != nil {
+		c.board.setProblem(err)
 		return err
 	}
 	failed := c.handleOrphans(ctx)
-	copied := map[string]bool{}
+	c.scheduleAudits()
 	for _, name := range c.primary.lasting() {
-		err := c.copyCollection(ctx, name)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
+		if !working[name] {
+			c.startCollection(ctx, c.collection(name))
 		}
-		c.board.conclude(name, err)
-		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("collection %s: %w", name, err))
-			continue
-		}
-		copied[name] = true
 	}
-	err = c.copyAliases(ctx, aliases, copied)
+	ended := make(chan struct{})
+	c.work.Go(func() {
+		c.started.Wait()
+		close(ended)
+	})
+	select {
+	case <-ended:
+	case <-impatient:
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	err = errors.Join(c.copyAliases(ctx), c.storeProgress(ctx))
 	c.board.setProblem(err)
-	return errors.Join(failed, err)
+	return errors.Join(failed, c.board.problemsOf(c.primary.lasting()), err)
 }
 
-// begin observes both clusters, checks that the standby may follow, and returns the primary's aliases.
-func (c *cycle) begin(ctx context.Context) (aliases map[string]string, err error) {
-	c.standby, err = observe(ctx, c.Standby)
+// start runs work that can outlast the cycle.
+func (c *cycle) start(work func()) {
+	c.started.Add(1)
+	c.work.Go(func() {
+		defer c.started.Done()
+		work()
+	})
+}
+
+func (c *cycle) noteBusy(why string) { c.busy.Store(&why) }
+
+// begin observes both clusters, and checks that the standby may follow.
+func (c *cycle) begin(ctx context.Context, working map[string]bool) (err error) {
+	c.standby, err = c.standbyNow(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("observing the standby: %w", err)
+		return fmt.Errorf("observing the standby: %w", err)
 	}
-	c.survey(ctx)
+	c.survey(ctx, working)
 	if err := mayFollow(c.standby); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	aliases, err = c.observePrimary(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("observing the primary, which needs a standby.role too: %w", err)
-	}
-	if err := checkPair(c.standby, c.primary, c.Versions); err != nil {
-		return nil, err
-	}
-	if err := requireFeature(ctx, c.standby, c.primary); err != nil {
-		return nil, err
-	}
-	if err := c.review(ctx); err != nil {
-		return nil, err
-	}
-	c.board.list(c.standby, c.primary)
-	if err := c.storeUncopied(ctx); err != nil {
-		return nil, err
-	}
-	if c.standby.phase == "" {
-		return aliases, c.setPhase(ctx, c.standby, Following)
-	}
-	return aliases, nil
-}
-
-// storeUncopied tells backups which collections the standby lacks. It has to precede the advance of any recovery point,
-// because a backup takes its time from the copies that exist.
-func (c *cycle) storeUncopied(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	stored, err := c.standby.Leader.Metadata(ctx, marks.Uncopied)
-	if err != nil {
 		return err
 	}
-	uncopied := slices.DeleteFunc(c.primary.lasting(), c.standby.has)
-	if slices.Equal(uncopied, marks.UncopiedNames(stored, c.standby.has)) {
-		return nil
+	c.primary, err = c.primarySince(ctx, time.Now())
+	if err != nil {
+		return fmt.Errorf("observing the primary, which needs a standby.role too: %w", err)
 	}
-	return c.standby.Leader.SetMetadata(ctx, marks.Uncopied, encode(uncopied))
+	if err := c.checkPair(ctx); err != nil {
+		return err
+	}
+	c.distrust = c.pair.distrust
+	c.queues = map[peerID]func() (map[string]details, error){}
+	for id, peer := range c.primary.Peers {
+		c.queues[id] = sync.OnceValues(func() (map[string]details, error) {
+			ctx, cancel := context.WithTimeout(ctx, askTimeout)
+			defer cancel()
+			return peer.Details(ctx)
+		})
+	}
+	c.ends, err = c.logs.ask(ctx, c.primary)
+	return err
 }
 
-// requireFeature returns an error if the servers of either cluster have failed the check of the standby.
-func requireFeature(ctx context.Context, standby, primary observation) error {
-	if err := features.Standby.Require(ctx, standby.Leader, standby.versions...); err != nil {
-		return fmt.Errorf("on the standby: %w", err)
-	}
-	if err := features.Standby.Require(ctx, primary.Leader, primary.versions...); err != nil {
-		return fmt.Errorf("on the primary: %w", err)
-	}
-	return nil
-}
-
-// observePrimary reads the aliases first, so that no alias is newer than the points that it leads to.
-func (c *cycle) observePrimary(ctx context.Context) (map[string]string, error) {
-	majority, err := c.Primary.Majority(ctx)
-	if err != nil {
-		return nil, err
-	}
-	aliases, err := majority.Leader.Aliases(ctx)
-	if err != nil {
-		return nil, err
-	}
-	c.primary, err = observe(ctx, c.Primary)
-	return aliases, err
-}
+// warnEvery is the time between two calls of Options.Warnings, which depend on points.
+const warnEvery = 10 * time.Second
 
 // survey reports what the standby has. It needs no primary.
-func (c *cycle) survey(ctx context.Context) {
+func (c *cycle) survey(ctx context.Context, working map[string]bool) {
 	c.board.update(func(s *Status) { s.Phase = c.standby.phase })
 	for _, copied := range c.standby.followed() {
-		c.board.setShards(copied)
-		for _, s := range shardsOf(copied) {
-			c.surveyShard(ctx, s)
+		if !working[copied.Name] {
+			c.adopt(ctx, c.collection(copied.Name), c.standby)
 		}
 	}
-	if c.Warnings != nil {
+	if c.Warnings != nil && time.Since(c.pair.warned) >= min(warnEvery, c.AuditEvery) {
 		ctx, cancel := context.WithTimeout(ctx, askTimeout)
 		defer cancel()
 		warnings := c.Warnings(ctx, c.standby.Leader)
 		c.board.update(func(s *Status) { s.Warnings = warnings })
-	}
-}
-
-func (c *cycle) surveyShard(ctx context.Context, s shardName) {
-	copies, err := c.changeable(ctx, s)
-	if halted(err) {
-		c.board.conclude(s.collection, fmt.Errorf("%s: %w", s, err))
-	}
-	_, has, known := copies.newest(c.record(c.standby, s))
-	if known || err == nil {
-		c.board.setPoint(s, has.RecoveryPoint)
+		c.pair.warned = time.Now()
 	}
 }
 
@@ -180,99 +143,12 @@ func (c *cycle) handleOrphans(ctx context.Context) error {
 	return failed
 }
 
-var errRedefined = errors.New("its definition changed on the primary during the cycle")
-
-// observeAgain renews the observation of the primary. It fails if the shards of a collection no longer fit its copy.
-func (c *cycle) observeAgain(ctx context.Context, collection string) error {
-	now, err := observe(ctx, c.Primary)
-	if err != nil {
-		return err
-	}
-	if err := checkPair(c.standby, now, c.Versions); err != nil {
-		return err
-	}
-	before := c.primary.collections[collection]
-	c.primary = now
-	if err := c.storeUncopied(ctx); err != nil {
-		return err
-	}
-	if !compatible(before, now.collections[collection]) {
-		return errRedefined
-	}
-	// The copy lacks the points of a new shard key, so its recovery point must not advance then.
-	if len(now.collections[collection].Shards) == len(c.standby.collections[collection].Shards) {
-		c.at = now.at
-	}
-	return nil
-}
-
-// copyCollection goes on after a shard that fails, and returns the first such error.
-func (c *cycle) copyCollection(ctx context.Context, name string) error {
-	c.board.begin(name)
-	if err := c.define(ctx, name); err != nil {
-		return err
-	}
-	c.reportDropped(ctx, name)
-	c.board.setShards(c.standby.collections[name])
-	c.at = c.primary.at
-	c.board.setDefined(name, c.at)
-	shards := shardsOf(c.standby.collections[name])
-	check := c.chooseSpotCheck(name, shards)
-	var failed error
-	for _, s := range shards {
-		if err := c.prepareShard(ctx, name); err != nil {
-			return err
-		}
-		rec, err := c.copyShardTwice(ctx, s, s == check.shard && !c.final)
-		switch {
-		case err == nil:
-			c.board.setPoint(s, rec.Is.RecoveryPoint)
-		case halted(err), errors.Is(err, errRedefined):
-			return fmt.Errorf("%s: %w", s, err)
-		case failed == nil:
-			failed = fmt.Errorf("%s: %w", s, err)
-		}
-	}
-	return failed
-}
-
-// prepareShard keeps the limit of the bandwidth, and renews an old observation.
-func (c *cycle) prepareShard(ctx context.Context, collection string) error {
-	if !c.final {
-		if err := wait.Sleep(ctx, time.Until(c.pauseUntil)); err != nil {
-			return err
-		}
-	}
-	if time.Since(c.primary.at) > observationLife {
-		return c.observeAgain(ctx, collection)
-	}
-	return nil
-}
-
-// copyShardTwice tries again if the consensus of the primary has moved on. The second attempt has an immutable baseline,
-// which holds whatever the consensus does.
-func (c *cycle) copyShardTwice(ctx context.Context, s shardName, checked bool) (record, error) {
-	firstAttempt := c.copyShard
-	if checked {
-		firstAttempt = c.copyChecked
-	}
-	rec, err := firstAttempt(ctx, s)
-	if errors.Is(err, errChanged) {
-		return c.copyShard(ctx, s)
-	}
-	return rec, err
-}
-
 // copyAliases sends one request for each alias, because the server stops a list at its first error. It goes on after an
-// error, and returns the first.
-func (c *cycle) copyAliases(ctx context.Context, onPrimary map[string]string, copied map[string]bool) error {
+// error, and returns the first. No alias is newer than the points that it leads to.
+func (c *cycle) copyAliases(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	onStandby, err := c.standby.Leader.Aliases(ctx)
-	if err != nil {
-		return err
-	}
-	obsolete, set := aliasChanges(onStandby, onPrimary, copied)
+	obsolete, set := aliasChanges(c.standby.aliases, c.primary.aliases, c.board.copiedUntil(c.pair.aliasesSince))
 	var failed error
 	for _, alias := range obsolete {
 		err := c.standby.Leader.DeleteAlias(ctx, alias)

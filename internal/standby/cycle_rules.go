@@ -33,8 +33,8 @@ func mayFollow(standby observation) error {
 	return nil
 }
 
-// checkPair returns an error unless one cluster can be a copy of the other.
-func checkPair(standby, primary observation, allowedVersions []string) error {
+// mayPair returns an error unless one cluster can be a copy of the other.
+func mayPair(standby, primary observation, allowedVersions []string) error {
 	for id := range primary.Peers {
 		if standby.Peers[id] != nil {
 			return errors.New("the source has the same peers as this cluster: set standby.source to the other region")
@@ -63,11 +63,16 @@ func checkReadable(onStandby, onPrimary []string) error {
 			to, from := serverversion.Parse(reader), serverversion.Parse(writer)
 			if to.Compare(from) < 0 || to.Apart(from) {
 				return fmt.Errorf("the standby has Qdrant %s, which cannot read the snapshots of %s: "+
-					"upgrade one minor version at a time, the standby first", reader, writer)
+					"upgrade Qdrant one minor version at a time, the standby first", reader, writer)
 			}
 		}
 	}
 	return nil
+}
+
+// sameShards reports whether two observations of the primary have the same collections and shards.
+func sameShards(before, now observation) bool {
+	return before.serial == now.serial || slices.Equal(before.lastingShards(), now.lastingShards()) && slices.Equal(before.lasting(), now.lasting())
 }
 
 // conflict says why a collection of the standby must not be overwritten with that of the primary, or returns nil.

@@ -3,7 +3,6 @@ package standby
 import (
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -16,96 +15,14 @@ import (
 // unavailable is the reason of the requests that a test lets fail.
 const unavailable = "503"
 
-func TestACycleRecordsAndThenOverwrites(t *testing.T) {
-	t.Parallel()
-	play(t, "without a change", func(s *scene) {
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		s.requireNone("")
-	})
-	play(t, "after a write", func(s *scene) {
-		s.write()
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		changes := s.to.Changes("")
-		require.Len(s.t, changes, 4)
-		assert.Equal(s.t, "PATCH /collections/c", changes[0].Line)
-		assert.Len(s.t, s.to.Changes(overwrites), 3)
-		assert.Len(s.t, s.copied().Replica(13).IDs, 5)
-		assert.Empty(s.t, s.from.Changes(""), "the follower only reads the primary")
-	})
-	play(t, "a defined copy needs no description", func(s *scene) {
-		s.write()
-		s.from.Fail("^GET /collections/c ", 0)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.Len(s.t, s.to.Changes(overwrites), 3)
-	})
-	play(t, "deletes of most points", func(s *scene) {
-		fill(s.original(), 8, 1)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.Len(s.t, s.copied().Replica(13).IDs, 1)
-	})
-	play(t, "a replacement that has half of the points", func(s *scene) {
-		s.replace(2, 1, 2)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.Len(s.t, s.copied().Replica(13).IDs, 2)
-	})
-	play(t, "the marks of a copy that was brought back to the primary", func(s *scene) {
-		back := s.from.Add("back")
-		back.Config.Child("optimizer_config")["max_optimization_threads"] = 0
-		back.Metadata()[marks.Follow] = encode(marks.Followed{UUID: "earlier", Threads: 2})
-		back.Metadata()[marks.RecordKey(0)] = encode(record{Halt: "of another cluster"})
-		s.catchUp()
-		mark, _ := marks.FollowedOf(s.to.Collections["back"].Config)
-		assert.EqualValues(s.t, 2, mark.Threads)
-		assert.Len(s.t, s.to.Collections["back"].Replica(13).IDs, 4)
-	})
-	play(t, "a snapshot without news is not applied", func(s *scene) {
-		s.original().Replica(1).Queued = 1
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		s.requireNone("")
-	})
+// duringTheCopy makes the follower copy the shard whole, and changes something before the snapshot is applied.
+func (s *scene) duringTheCopy(change func()) {
+	s.outrun()
+	s.from.On("/snapshot ", change)
 }
 
-// A backup of the standby has only the stored times.
-func TestTheRecordOfAnIdleShardIsRefreshed(t *testing.T) {
-	t.Parallel()
-	play(t, "after some intervals", func(s *scene) {
-		first := s.stored().Is
-		require.False(s.t, first.Received.Before(first.Writes))
-		time.Sleep(refreshCycles * s.Interval)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.WithinDuration(s.t, time.Now(), s.stored().Is.Deletes, 0)
-		assert.Equal(s.t, first.Received, s.stored().Is.Received, "it has no later write")
-		s.requireNone(overwrites)
-	})
-	play(t, "when its deletes have caught up", func(s *scene) {
-		s.write()
-		s.original().Replica(1).Status = "yellow"
-		s.catchUp()
-		require.True(s.t, s.stored().Is.LacksDeletes())
-		s.original().Replica(1).Status = "green"
-		s.catchUp()
-		assert.False(s.t, s.stored().Is.LacksDeletes())
-	})
-	play(t, "not after another follower's promotion", func(s *scene) {
-		time.Sleep(refreshCycles * s.Interval)
-		s.from.On("/manifest", func() { s.to.Metadata[phaseKey] = "Promoted" })
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		s.requireNone("")
-	})
-}
-
-// duringTheCopy changes something after the follower has decided to copy, and before the snapshot is applied.
-func (s *scene) duringTheCopy(change func()) { s.from.On("partial/create", change) }
-
-// whileTheConsensusMoves is duringTheCopy for a change that takes the primary's consensus. The copy is not incremental,
-// so that the new commit alone does not stop it.
-func (s *scene) whileTheConsensusMoves(change func()) {
-	s.from.Commit++
-	s.duringTheCopy(func() {
-		s.from.Commit++
-		change()
-	})
-}
+// duringTheRead changes something after the follower has checked its source, and before that shows its points.
+func (s *scene) duringTheRead(change func()) { s.from.On("/scroll", change) }
 
 func failDuringTheCopy(s *scene, cluster *clusterstub.Cluster, pattern string) {
 	s.duringTheCopy(func() { cluster.Fail(pattern, 0) })
@@ -127,21 +44,34 @@ var cycleRefusals = map[string]refusal{
 	"being restored":   {"restore or resharding", func(s *scene) { s.original().Metadata()[marks.Restore] = "{}" }},
 	"being resharded":  {"restore or resharding", func(s *scene) { s.original().Resharding = true }},
 	"halted earlier":   {"an old reason", func(s *scene) { s.changeRecord(func(r *record) { r.Halt = "an old reason" }) }},
-	"a transfer":       {"transfer within", func(s *scene) { s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}} }},
-	"written":          {"somebody has written", func(s *scene) { fill(s.copied(), 99, 1) }},
-	"the last copy":    {"less than half", func(s *scene) { fill(s.original(), 3, 1) }},
+	"a transfer": {"transfer within", func(s *scene) {
+		s.outrun()
+		s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}}
+	}},
+	"a replica of the standby is away":                      {"waits for the replica on the standby's peer 13", func(s *scene) { s.outrun(); s.to.Away[13] = true }},
+	"the last copy":                                         {"less than half", func(s *scene) { fill(s.original(), 3, 1) }},
 	"the last copy, after more writes than it had requests": {"less than half", func(s *scene) { s.replace(99, 4, 11) }},
 	"the last copy, after as many new points":               {"less than half", func(s *scene) { s.replace(99, 11, 12, 13, 14, 15) }},
-	"the last copy, lost during the stream": {"less than half", func(s *scene) {
-		s.whileTheConsensusMoves(func() { fill(s.original(), 99, 11) })
+	"the last copy, lost during the stream":                 {"less than half", func(s *scene) { s.duringTheCopy(func() { s.replace(99, 11) }) }},
+	"the last copy, emptied during the read":                {"less than half", func(s *scene) { s.duringTheRead(func() { s.replace(1) }) }},
+	"the last copy, emptied by a transfer": {"less than half", func(s *scene) {
+		fill(s.original(), 8, 4)
+		s.original().Replica(1).Page.Transferred = true
 	}},
-	"the last copy, beside a full replica": {"less than half", func(s *scene) {
-		s.from.Commit++
-		s.original().Replica(1).IDs = []int{1}
+	"the source is recovered during the read": {"no longer Active", func(s *scene) {
+		s.duringTheRead(func() { s.original().Replica(1).State, s.original().Replica(1).IDs = clusterapi.Recovery, nil })
 	}},
-	"the copy's ids are unknown":   {unavailable, func(s *scene) { s.from.Commit++; s.to.Fail("/scroll", 0) }},
-	"the source's ids are unknown": {unavailable, func(s *scene) { s.from.Commit++; s.from.Fail("has_id", 0) }},
-	"the source is out":            {"waiting up to", func(s *scene) { s.original().Replica(1).State = clusterapi.Dead }},
+	"points are hidden during the read": {"changed on the primary during", func(s *scene) {
+		s.duringTheRead(func() { s.original().Config.Child("optimizer_config")["prevent_unoptimized"] = true })
+	}},
+	"promoted during the read":     {"was promoted during", func(s *scene) { s.duringTheRead(func() { s.to.Metadata[phaseKey] = "Promoted" }) }},
+	"the copy's ids are unknown":   {unavailable, func(s *scene) { s.outrun(); s.to.Fail("/scroll", 0) }},
+	"the source's ids are unknown": {unavailable, func(s *scene) { s.from.Fail("has_id", 0) }},
+	"the primary is not upgraded": {"upgrade the primary's release first", func(s *scene) {
+		s.from.Before = func(r clusterstub.Request) int {
+			return map[bool]int{true: http.StatusForbidden}[r.Matches("/changes/")]
+		}
+	}},
 	"no source": {"no Active replica", func(s *scene) {
 		s.original().Replica(1).State = clusterapi.Dead
 		s.original().Replica(2).State = clusterapi.Partial
@@ -150,10 +80,6 @@ var cycleRefusals = map[string]refusal{
 		for _, replica := range s.copied().Shards[0].Replicas {
 			replica.State = clusterapi.Dead
 		}
-	}},
-	"an old observation": {"changed on the primary during", func(s *scene) {
-		s.pauseUntil = time.Now().Add(time.Minute)
-		s.from.On("^GET /collections/c ", func() { s.original().Config["uuid"] = "second" })
 	}},
 	"an old index stays": {unavailable, func(s *scene) {
 		s.original().Indexes = object{"new": "bool"}
@@ -169,40 +95,29 @@ var cycleRefusals = map[string]refusal{
 		s.from.Fail("^GET /collections/c ", 0)
 	}},
 	"a broken snapshot": {"incomplete snapshot", func(s *scene) {
+		s.outrun()
 		s.from.Before = func(r clusterstub.Request) int {
-			if r.Matches("partial/create") {
+			if r.Matches("/snapshot ") {
 				return http.StatusOK
 			}
 			return 0
 		}
 	}},
 
-	"promoted meanwhile": {"the standby changed", func(s *scene) { s.duringTheCopy(func() { s.to.Metadata[phaseKey] = "Promoted" }) }},
-	"written meanwhile":  {"the standby changed", func(s *scene) { s.duringTheCopy(func() { fill(s.copied(), 99) }) }},
-	"a transfer meanwhile": {"the standby changed", func(s *scene) {
+	"promoted meanwhile": {"was promoted during", func(s *scene) { s.duringTheCopy(func() { s.to.Metadata[phaseKey] = "Promoted" }) }},
+	"a transfer meanwhile": {"replicas changed", func(s *scene) {
 		s.duringTheCopy(func() { s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}} })
 	}},
-	"the source dies meanwhile": {"waiting up to", func(s *scene) {
-		s.whileTheConsensusMoves(func() { s.original().Replica(1).State = clusterapi.Dead })
-	}},
-	"created again meanwhile": {"changed on the primary during", func(s *scene) {
-		s.whileTheConsensusMoves(func() { s.original().Config["uuid"] = "second" })
-	}},
-	"created again before the next shard": {"changed on the primary during", func(s *scene) {
-		s.addShard()
-		s.whileTheConsensusMoves(func() { s.original().Config["uuid"] = "second" })
-	}},
-	"a standby meanwhile": {"the source is a standby", func(s *scene) {
-		s.whileTheConsensusMoves(func() { s.from.Metadata[phaseKey] = "Following" })
-	}},
-	"unobservable meanwhile": {unavailable, func(s *scene) { s.whileTheConsensusMoves(func() { s.from.Fail("/telemetry", 0) }) }},
-	"no majority meanwhile":  {"no majority", func(s *scene) { s.duringTheCopy(func() { s.from.Away[2] = true }) }},
-	"no phase meanwhile":     {unavailable, func(s *scene) { failDuringTheCopy(s, s.to, phaseKey) }},
-	"no replicas meanwhile":  {unavailable, func(s *scene) { failDuringTheCopy(s, s.to, "/collections/c/cluster") }},
+	"the source dies meanwhile": {"no longer Active", func(s *scene) { s.duringTheCopy(func() { s.original().Replica(1).State = clusterapi.Dead }) }},
+	"created again meanwhile":   {"changed on the primary during", func(s *scene) { s.duringTheCopy(func() { s.original().Config["uuid"] = "second" }) }},
+	"a standby meanwhile":       {"the source is a standby", func(s *scene) { s.duringTheCopy(func() { s.from.Metadata[phaseKey] = "Following" }) }},
+	"unobservable meanwhile":    {unavailable, func(s *scene) { failDuringTheCopy(s, s.from, "/telemetry") }},
+	"no majority meanwhile":     {"no majority", func(s *scene) { s.duringTheCopy(func() { s.from.Away[2] = true }) }},
+	"no phase meanwhile":        {unavailable, func(s *scene) { failDuringTheCopy(s, s.to, phaseKey) }},
+	"no replicas meanwhile":     {unavailable, func(s *scene) { failDuringTheCopy(s, s.to, "/collections/c/cluster") }},
 
 	"the standby's phase is unknown":    {unavailable, func(s *scene) { s.to.Fail(phaseKey, 0) }},
-	"the standby's replicas are":        {unavailable, func(s *scene) { s.to.Fail("/collections/c/cluster", 0) }},
-	"the standby's manifests are":       {unavailable, func(s *scene) { s.to.Fail("/manifest", 0) }},
+	"the standby's replicas are":        {unavailable, func(s *scene) { s.outrun(); s.to.Fail("/collections/c/cluster", 0) }},
 	"the primary's phase is unknown":    {unavailable, func(s *scene) { s.from.Fail(phaseKey, 0) }},
 	"the primary's gate is unknown":     {unavailable, func(s *scene) { s.from.Fail(gateKey, 0) }},
 	"the primary's version is unknown":  {unavailable, func(s *scene) { s.from.Fail("^GET / ", 0) }},
@@ -210,8 +125,9 @@ var cycleRefusals = map[string]refusal{
 	"the primary's aliases are unknown": {unavailable, func(s *scene) { s.from.Fail("/aliases", 0) }},
 	"the primary has no majority":       {"no majority", func(s *scene) { s.from.Away[2] = true }},
 	"the source has no manifest":        {unavailable, func(s *scene) { s.from.Fail("/manifest", 0) }},
-	"the source sends no snapshot":      {unavailable, func(s *scene) { s.from.Fail("partial/create", 0) }},
-	"the record cannot be stored":       {unavailable, func(s *scene) { s.to.Fail("^PATCH", 0) }},
+	"the source sends no snapshot":      {unavailable, func(s *scene) { s.outrun(); s.from.Fail("/snapshot ", 0) }},
+	"the record cannot be stored":       {unavailable, func(s *scene) { s.outrun(); s.to.Fail("^PATCH", 0) }},
+	"no sidecar answers":                {"no sidecar", func(s *scene) { s.from.Fail("/changes/", 0) }},
 }
 
 func TestACycleDestroysNothing(t *testing.T) {
@@ -229,10 +145,11 @@ func TestACycleDestroysNothing(t *testing.T) {
 func TestAHaltOutlastsItsCauseAndStopsTheCollection(t *testing.T) {
 	t.Parallel()
 	play(t, "", func(s *scene) {
-		s.addShard()
 		fill(s.original(), 3, 1)
 		require.Error(s.t, s.Cycle(s.t.Context()))
+		s.addShard()
 		s.write()
+		s.restart()
 		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "less than half")
 		s.requireNone(destroys)
 	})
@@ -241,61 +158,15 @@ func TestAHaltOutlastsItsCauseAndStopsTheCollection(t *testing.T) {
 func TestOneBadSnapshotCannotRuinAllReplicas(t *testing.T) {
 	t.Parallel()
 	play(t, "", func(s *scene) {
-		s.write()
+		s.outrun()
 		s.to.Before = func(r clusterstub.Request) int {
 			if r.Peer == 11 && r.Matches(overwrites) {
 				return http.StatusInternalServerError
 			}
 			return 0
 		}
-		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "has not applied the snapshot")
+		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "500")
 		s.requireNone(overwrites)
-	})
-}
-
-func TestABaselineIsIncrementalOnlyWhileTheHistoryContinues(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		before, meanwhile uint64
-		want              []bool
-	}{
-		"no change of the consensus": {0, 0, []bool{true}},
-		"a change before":            {1, 0, []bool{false}},
-		"a change during the copy":   {0, 1, []bool{true, false}},
-	} {
-		play(t, name, func(s *scene) {
-			s.write()
-			s.from.Commit += c.before
-			var incremental []bool
-			s.from.Before = func(r clusterstub.Request) int {
-				if r.Matches("partial/create") {
-					incremental = append(incremental, r.Matches(`"none"`))
-					s.from.Commit += c.meanwhile
-				}
-				return 0
-			}
-			require.NoError(s.t, s.Cycle(s.t.Context()))
-			assert.Equal(s.t, c.want, incremental)
-			assert.Len(s.t, s.to.Changes(overwrites), 3)
-		})
-	}
-}
-
-func TestADifferenceThatLastsIsCopiedAgain(t *testing.T) {
-	t.Parallel()
-	play(t, "", func(s *scene) {
-		for _, replica := range s.copied().Shards[0].Replicas {
-			replica.IDs = []int{1, 2, 3}
-		}
-		for range faultyAfter {
-			assert.False(s.t, s.stored().Faulty)
-			require.NoError(s.t, s.Cycle(s.t.Context()))
-		}
-		require.True(s.t, s.stored().Faulty)
-		s.requireNone(overwrites)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.Len(s.t, s.copied().Replica(12).IDs, 4)
-		assert.False(s.t, s.stored().Faulty)
 	})
 }
 
@@ -380,7 +251,7 @@ func TestADefinitionStopsAtAStepThatFails(t *testing.T) {
 		s.from.Add("d")
 		s.to.Fail("/telemetry", 3)
 		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), unavailable)
-		assert.Len(s.t, s.to.Changes("/collections"), 1)
+		assert.Len(s.t, s.to.Changes("/collections/d"), 1)
 	})
 	assert.ErrorIs(t, mayDefine("deleted", observation{}), errRedefined)
 }
@@ -425,42 +296,65 @@ func TestShardKeys(t *testing.T) {
 	})
 }
 
-func TestIndexesAreDeletedOnlyAfterTheReplicasAreEqual(t *testing.T) {
+// recreates matches the requests after which the server recreates its optimizers.
+const recreates = `^PATCH .*("params"|hnsw_config|optimizers_config)|/vectors/`
+
+func TestOptimizersAreRecreatedOnlyWhileTheyAreIdle(t *testing.T) {
 	t.Parallel()
-	arrange := func(s *scene) {
-		s.original().Indexes = object{"kept": "bool", "new": "bool"}
-		s.copied().Indexes = object{"kept": "bool", "old": "bool"}
-		s.copied().Replica(12).Version = 1
-	}
-	play(t, "the change", func(s *scene) {
-		arrange(s)
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		changes := s.to.Changes("")
-		assert.True(s.t, changes[0].Peer == 12 && changes[0].Matches(overwrites), changes[0].Line)
-		assert.True(s.t, changes[1].Matches("altered"), changes[1].Line)
-		assert.Equal(s.t, "DELETE /collections/c/index/old", changes[2].Line)
-		assert.Len(s.t, s.to.Changes("/index"), 2)
-	})
-	play(t, "a shard without a record has no newest replica", func(s *scene) {
-		arrange(s)
-		delete(s.copied().Metadata(), marks.RecordKey(0))
-		require.NoError(s.t, s.Cycle(s.t.Context()))
-		s.requireNone("altered")
-	})
-	for name, hinder := range map[string]func(*scene){
-		"written":                   func(s *scene) { fill(s.copied(), 99) },
-		"a replica stays behind":    func(s *scene) { s.to.Fail(overwrites, 0) },
-		"the records are not saved": func(s *scene) { s.to.Fail("^PATCH", 0) },
-		"the primary does not say":  func(s *scene) { s.from.Fail("^GET /collections/c ", 0) },
-		"the standby does not say":  func(s *scene) { s.to.Fail("^GET /collections/c ", 0) },
+	for name, change := range map[string]func(object){
+		"a setting": func(config object) { config.Child("hnsw_config")["m"] = 32 },
+		"a vector":  func(config object) { config.Child("params")["sparse_vectors"] = map[string]any{"s": map[string]any{}} },
 	} {
 		play(t, name, func(s *scene) {
-			arrange(s)
-			hinder(s)
-			_ = s.Cycle(s.t.Context()) // the shards are copied even if the primary does not describe the collection
-			s.requireNone("/index")
+			change(s.original().Config)
+			s.write()
+			s.copied().Replica(13).Status = "yellow"
+			require.ErrorContains(s.t, s.Cycle(s.t.Context()), "peer 13 has ended its optimizations")
+			s.requireNone(recreates + "|" + writes)
+
+			s.copied().Replica(13).Status = "green"
+			require.NoError(s.t, s.Cycle(s.t.Context()))
+			assert.True(s.t, s.to.Changes(recreates + "|" + writes)[0].Matches(recreates))
+			s.requireCopied(2, 3, 4, 5)
 		})
 	}
+	for name, change := range map[string]func(*clusterstub.Collection){
+		"metadata":    func(c *clusterstub.Collection) { c.Metadata()["owner"] = "search" },
+		"strict mode": func(c *clusterstub.Collection) { c.Config["strict_mode_config"] = map[string]any{"enabled": true} },
+		"an index":    func(c *clusterstub.Collection) { c.Indexes = object{"new": "bool"} },
+	} {
+		play(t, name+" needs no wait", func(s *scene) {
+			change(s.original())
+			s.write()
+			s.optimizing(s.copied(), "yellow")
+			require.NoError(s.t, s.Cycle(s.t.Context()))
+			assert.NotEmpty(s.t, s.to.Changes(`owner|"enabled":true|/index`))
+			s.requireNone(recreates)
+			s.requireCopied(2, 3, 4, 5)
+		})
+	}
+	play(t, "the points do not wait for a peer that is away", func(s *scene) {
+		s.original().Config.Child("hnsw_config")["m"] = 32
+		s.write()
+		s.to.Away[13] = true
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		s.requireNone(recreates)
+		s.requireCopied(2, 3, 4, 5)
+		s.to.Away[13] = false
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.to.Changes(recreates), 1)
+	})
+}
+
+func TestOnlyTheIndexesThatDifferAreChanged(t *testing.T) {
+	t.Parallel()
+	play(t, "", func(s *scene) {
+		s.original().Indexes = object{"kept": "bool", "new": "bool"}
+		s.copied().Indexes = object{"kept": "bool", "old": "bool"}
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		require.Len(s.t, s.to.Changes("/index"), 2)
+		assert.Equal(s.t, "DELETE /collections/c/index/old", s.to.Changes("/index")[0].Line)
+	})
 }
 
 // A backup of the standby has the time of the other copies, and must not pass for complete.
@@ -484,6 +378,6 @@ func TestCollectionsWithoutACopyAreStored(t *testing.T) {
 		s.write()
 		s.to.Fail("^PUT .*"+key, 0)
 		require.ErrorContains(s.t, s.Cycle(s.t.Context()), unavailable)
-		s.requireNone("^PATCH")
+		s.requireNone("^PATCH|" + writes)
 	})
 }

@@ -7,167 +7,210 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// defineStep brings one part of the definition of a copy up to date, and reports whether it has changed anything.
-type defineStep func(ctx context.Context, onStandby, onPrimary details) (changed bool, err error)
-
-// define gives the standby a collection with the primary's definition. Each step can be repeated after an interruption.
-func (c *cycle) define(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	if err := mayDefine(name, c.primary); err != nil {
-		return err
-	}
-	onPrimary := c.primary.collections[name]
-	for _, step := range []defineStep{c.create, c.defineKeys, c.defineSchema, c.defineSettings} {
-		changed, err := step(ctx, c.standby.collections[name], onPrimary)
-		if err != nil {
-			return err
-		}
-		if !changed {
-			continue
-		}
-		standby, err := observe(ctx, c.Standby)
-		if err != nil {
-			return err
-		}
-		c.standby = standby
-		c.busy = "the definition of " + name + " has changed"
-	}
-	if !slices.Equal(keysOf(c.standby.collections[name]), keysOf(onPrimary)) {
-		return errors.New("its shard keys have other ids than on the primary")
-	}
-	return nil
+// definer gives the standby a collection with the primary's definition. Each step can be repeated after an interruption.
+type definer struct {
+	*cycle
+	copied *collection
+	// standby is renewed after each change.
+	standby observation
+	// postponed is true if the points can be copied although a change has to wait.
+	postponed bool
 }
 
-func (c *cycle) create(ctx context.Context, _, onPrimary details) (bool, error) {
-	name := onPrimary.Name
-	plan, err := planCreation(name, c.standby, c.primary)
+// define returns the observation of the standby after its changes.
+func (c *cycle) define(ctx context.Context, copied *collection) (observation, error) {
+	if copied.defined == c.serials() && !c.final {
+		return c.standby, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if err := mayDefine(copied.name, c.primary); err != nil {
+		return c.standby, err
+	}
+	d := &definer{cycle: c, copied: copied, standby: c.standby}
+	// The limits of strict mode are lifted before an index is added. An index precedes the setting that rebuilds the graphs for it.
+	for _, step := range []func(context.Context) (changed bool, _ error){d.create, d.defineKeys, d.defineHarmless, d.defineSchema, d.defineSettings} {
+		changed, err := step(ctx)
+		if err == nil && changed {
+			err = d.observeAgain(ctx)
+		}
+		if err != nil {
+			return d.standby, err
+		}
+	}
+	if !slices.Equal(keysOf(d.onStandby()), keysOf(d.onPrimary())) {
+		return d.standby, errors.New("its shard keys have other ids than on the primary")
+	}
+	d.reportDropped(ctx)
+	if !d.postponed {
+		copied.defined = c.serials()
+	}
+	return d.standby, nil
+}
+
+func (d *definer) onStandby() details { return d.standby.collections[d.copied.name] }
+
+func (d *definer) onPrimary() details { return d.primary.collections[d.copied.name] }
+
+// observeAgain returns when all peers that answer have applied the last change.
+func (d *definer) observeAgain(ctx context.Context) error {
+	d.noteBusy("the definition of " + d.copied.name + " has changed")
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	for {
+		standby, err := d.standbyNow(ctx)
+		if err != nil {
+			return err
+		}
+		if standby.has(d.copied.name) && standby.agreesOn(d.copied.name) {
+			d.standby = standby
+			d.adopt(ctx, d.copied, standby)
+			return nil
+		}
+		if wait.Sleep(ctx, applyTime) != nil {
+			return errors.New("not all peers of the standby have its new definition: see shepherd status")
+		}
+	}
+}
+
+func (d *definer) create(ctx context.Context) (bool, error) {
+	name := d.copied.name
+	plan, err := planCreation(name, d.standby, d.primary)
 	if err != nil {
 		return false, err
 	}
 	if plan == keepCopy {
-		return false, nil
+		return false, d.copied.halt()
 	}
-	if err := mayPlaceShards(c.standby, c.Peers); err != nil {
+	if err := mayPlaceShards(d.standby, d.Peers); err != nil {
 		return false, err
 	}
-	if plan == replaceCopy {
-		if err := c.standby.Leader.DeleteCollection(ctx, name); err != nil {
-			return false, err
+	d.copied.drop(func(*shard) bool { return true })
+	return true, holding(ctx, d.placing, func() error {
+		if plan == replaceCopy {
+			if err := d.standby.Leader.DeleteCollection(ctx, name); err != nil {
+				return err
+			}
 		}
-	}
-	c.Log.InfoContext(ctx, "creating the copy of collection "+name, logfield.Collection(name))
-	return true, c.standby.Leader.CreateCollection(ctx, name, creationRequest(onPrimary.Config, c.Peers))
+		d.Log.InfoContext(ctx, "creating the copy of collection "+name, logfield.Collection(name))
+		return d.standby.Leader.CreateCollection(ctx, name, creationRequest(d.onPrimary().Config, d.Peers))
+	})
 }
 
-func (c *cycle) defineKeys(ctx context.Context, onStandby, onPrimary details) (bool, error) {
-	steps := keySteps(keysOf(onStandby), keysOf(onPrimary))
-	if err := mayChangeKeys(onStandby, steps); err != nil {
-		return false, err
-	}
+func (d *definer) defineKeys(ctx context.Context) (bool, error) {
+	steps := keySteps(keysOf(d.onStandby()), keysOf(d.onPrimary()))
 	for _, step := range steps {
-		if err := c.applyKeyStep(ctx, step, onPrimary); err != nil {
+		if err := holding(ctx, d.placing, func() error { return d.applyKeyStep(ctx, step) }); err != nil {
 			return false, err
 		}
 	}
 	return len(steps) > 0, nil
 }
 
-func (c *cycle) applyKeyStep(ctx context.Context, step keyStep, onPrimary details) error {
-	leader, name, key := c.standby.Leader, onPrimary.Name, json.RawMessage(step.key)
+func (d *definer) applyKeyStep(ctx context.Context, step keyStep) error {
+	leader, name, key := d.standby.Leader, d.copied.name, json.RawMessage(step.key)
 	// The server may give the same ids to other shards, for which the old records would be wrong.
+	d.copied.drop(func(s *shard) bool { return step.first <= s.id && s.id < step.end })
+	d.copied.adopted = 0
 	records := object{}
 	for id := step.first; id < step.end; id++ {
 		records[marks.RecordKey(id)] = nil
 	}
-	if err := leader.UpdateCollection(ctx, name, collectionconfig.MetadataUpdate(records)); err != nil {
+	d.copied.storing.Lock()
+	err := d.standby.storeMetadata(ctx, name, records)
+	d.copied.storing.Unlock()
+	if err != nil {
 		return err
 	}
 	if step.deletes {
 		return leader.DeleteShardKey(ctx, name, key)
 	}
-	if err := mayPlaceShards(c.standby, c.Peers); err != nil {
+	if err := mayPlaceShards(d.standby, d.Peers); err != nil {
 		return err
 	}
-	return leader.CreateShardKey(ctx, name, key, int(step.end-step.first), replicasOfKey(step.shardKey, onPrimary, c.Peers))
+	return leader.CreateShardKey(ctx, name, key, int(step.end-step.first), replicasOfKey(step.shardKey, d.onPrimary(), d.Peers))
+}
+
+// defineHarmless sets the metadata and strict mode, which leaves the optimizers alone.
+func (d *definer) defineHarmless(ctx context.Context) (bool, error) {
+	update := harmlessUpdate(d.onStandby().Config, d.onPrimary().Config, d.Peers)
+	if update == nil {
+		return false, nil
+	}
+	return true, d.standby.Leader.UpdateCollection(ctx, d.copied.name, update)
+}
+
+// primaryIndexes asks only after a change of the primary's consensus.
+func (d *definer) primaryIndexes(ctx context.Context) (object, error) {
+	if d.copied.indexesOf == d.primary.Commit && !d.final {
+		return d.copied.indexes, nil
+	}
+	err := holding(ctx, d.describing, func() error {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		want, err := d.primary.Leader.Definition(ctx, d.copied.name)
+		d.copied.indexes, d.copied.indexesOf = want.Indexes, 0
+		return err
+	})
+	if err == nil && d.primary.settled {
+		d.copied.indexesOf = d.primary.Commit
+	}
+	return d.copied.indexes, err
 }
 
 // defineSchema creates and deletes payload indexes and named vectors.
-func (c *cycle) defineSchema(ctx context.Context, onStandby, onPrimary details) (bool, error) {
-	mark, _ := marks.FollowedOf(onStandby.Config)
-	asking, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	want, err := c.primary.Leader.Definition(asking, onPrimary.Name)
-	if err != nil {
-		// The description fails while a shard of the primary is away. The other shards must still be copied, and the
-		// missing one reports the problem.
-		definedBefore := mark.Schema != "" && collectionconfig.SameVectors(onStandby.Config, onPrimary.Config)
-		if definedBefore && !c.final {
-			return false, nil
-		}
-		return false, err
-	}
-	vectors := collectionconfig.VectorSchemas(onPrimary.Config)
-	schema := marks.Digest([]any{want.Indexes, vectors})
-	if mark.Schema == schema {
+func (d *definer) defineSchema(ctx context.Context) (bool, error) {
+	onStandby, name, leader := d.onStandby().Config, d.copied.name, d.standby.Leader
+	mark, _ := marks.FollowedOf(onStandby)
+	sameVectors := collectionconfig.SameVectors(onStandby, d.onPrimary().Config)
+	indexes, err := d.primaryIndexes(ctx)
+	// The description fails while a shard of the primary is away. The other shards must still be copied, and the missing one
+	// reports the problem.
+	// A new index would also change the segments by which a partial record knows the replicas.
+	waits := err != nil && !d.final || d.isPartial()
+	if waits && mark.Schema != "" && sameVectors {
+		d.postponed = true
 		return false, nil
 	}
-	if err := c.changeSchema(ctx, onStandby, want.Indexes, vectors); err != nil {
+	vectors := collectionconfig.VectorSchemas(d.onPrimary().Config)
+	schema := marks.Digest([]any{indexes, vectors})
+	if err != nil || mark.Schema == schema {
 		return false, err
 	}
-	mark.Schema = schema
-	// The change has turned strict mode off, so the settings have to be sent again.
-	mark.Settings = ""
-	return true, c.standby.storeMark(ctx, onStandby.Name, marks.Follow, mark)
-}
-
-func (c *cycle) changeSchema(ctx context.Context, onStandby details, indexes object, vectors map[string]object) error {
-	leader, name := c.standby.Leader, onStandby.Name
 	have, err := leader.Definition(ctx, name)
 	if err != nil {
-		return err
-	}
-	if err := c.prepareSchemaChange(ctx, onStandby); err != nil {
-		return err
+		return false, err
 	}
 	if err := reconcile(ctx, name, have.Indexes, indexes, leader.DeleteIndex, leader.CreateIndex); err != nil {
-		return err
+		return false, err
 	}
-	haveVectors := collectionconfig.VectorSchemas(onStandby.Config)
-	return reconcile(ctx, name, haveVectors, vectors, leader.DeleteVector, leader.CreateVector)
+	if err := d.defineVectors(ctx, collectionconfig.VectorSchemas(onStandby), vectors); err != nil {
+		return false, err
+	}
+	// A new vector has only the settings that no update can change.
+	mark.Schema = schema
+	if !sameVectors {
+		mark.Optimizers = ""
+	}
+	return true, d.standby.storeMetadata(ctx, name, object{marks.Follow: encode(mark)})
 }
 
-// prepareSchemaChange makes the replicas of each shard equal, and records them as altered. The server applies a change of
-// the schema like a write, so afterwards the signatures no longer tell which replica is the newest.
-func (c *cycle) prepareSchemaChange(ctx context.Context, onStandby details) error {
-	records := object{}
-	for _, s := range shardsOf(onStandby) {
-		rec := c.record(c.standby, s)
-		if rec == (record{}) {
-			continue
-		}
-		copies, err := c.changeable(ctx, s)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-		rec.Is, err = c.standby.equalize(ctx, s, copies, rec)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-		rec.Was = revision{}
-		rec.Altered = true
-		records[marks.RecordKey(s.id)] = encode(rec)
+func (d *definer) defineVectors(ctx context.Context, have, want map[string]object) error {
+	if encode(have) == encode(want) {
+		return nil
 	}
-	// Strict mode may limit the number of indexes. defineSettings turns it on again.
-	update := collectionconfig.WithMetadata(collectionconfig.StrictModeOff(), records)
-	return c.standby.Leader.UpdateCollection(ctx, onStandby.Name, update)
+	return d.withIdleOptimizers(ctx, func() error {
+		return reconcile(ctx, d.copied.name, have, want, d.standby.Leader.DeleteVector, d.standby.Leader.CreateVector)
+	})
 }
 
 // reconcile removes the indexes or vectors that differ from the wanted ones, and then creates those that are missing.
@@ -189,36 +232,83 @@ func reconcile[T any](
 	return nil
 }
 
-// defineSettings makes the server recreate the optimizers, which is safe because those of a copy never run.
-func (c *cycle) defineSettings(ctx context.Context, onStandby, onPrimary details) (bool, error) {
-	update := settingsUpdate(onStandby.Config, onPrimary.Config, c.Peers)
+func (d *definer) isPartial() bool {
+	return slices.ContainsFunc(d.copied.all(), func(s *shard) bool { return s.record().IsPartial() })
+}
+
+// defineSettings sets all that makes the server recreate the optimizers.
+func (d *definer) defineSettings(ctx context.Context) (bool, error) {
+	partial := d.isPartial()
+	update := settingsUpdate(d.onStandby().Config, d.onPrimary().Config, d.Peers, partial)
+	// The end of a whole copy changes what the settings are to be.
+	d.postponed = d.postponed || partial
 	if update == nil {
 		return false, nil
 	}
-	return true, c.standby.Leader.UpdateCollection(ctx, onStandby.Name, update)
+	// A peer that is away may be optimizing. The points need not wait for it.
+	if len(d.standby.Peers) < d.standby.Size && !d.final && !d.mayHideOrLose() {
+		d.postponed = true
+		return false, nil
+	}
+	return true, d.withIdleOptimizers(ctx, func() error { return d.standby.Leader.UpdateCollection(ctx, d.copied.name, update) })
+}
+
+// mayHideOrLose reports whether the copy has prevent_unoptimized although the primary no longer has, so that upserts are unsafe.
+func (d *definer) mayHideOrLose() bool {
+	return collectionconfig.HidesUnindexed(d.onStandby().Config) && !collectionconfig.HidesUnindexed(d.onPrimary().Config)
+}
+
+// recreateTime is how long the servers get to recreate their optimizers, which they do after they have answered.
+const recreateTime = time.Second
+
+// withIdleOptimizers makes a change that stops the optimizers of the copy. That undoes the updates and deletes which came
+// during an optimization (qdrant#10364), on all replicas alike. So the follower stops writing, and the change waits until
+// no replica is optimizing. An optimization that begins after that has no write to undo.
+func (d *definer) withIdleOptimizers(ctx context.Context, change func() error) error {
+	d.copied.stop()
+	for id, peer := range d.standby.Peers {
+		running, err := peer.OptimizingReplicas(ctx, d.copied.name)
+		if err != nil {
+			return err
+		}
+		if running > 0 {
+			return fmt.Errorf("a change of its definition waits until the standby's peer %s has ended its optimizations", id)
+		}
+	}
+	if len(d.standby.Peers) < d.standby.Size {
+		return fmt.Errorf("a change of its definition waits for all peers of the standby, and %d of %d answer", len(d.standby.Peers), d.standby.Size)
+	}
+	hasPoints := d.standby.points(d.copied.name) > 0
+	err := change()
+	if hasPoints {
+		err = errors.Join(err, wait.Sleep(ctx, recreateTime))
+	}
+	return err
 }
 
 // reportDropped names the settings of the primary that a copy lacks. A server answers 200 to a setting that it does not
 // know, and the follower cannot send every setting of a newer server. The points are copied nevertheless.
-func (c *cycle) reportDropped(ctx context.Context, name string) {
-	if features.Standby.Tested(slices.Concat(c.standby.versions, c.primary.versions)...) {
-		c.board.setDropped(name, "")
+func (d *definer) reportDropped(ctx context.Context) {
+	name := d.copied.name
+	if features.Standby.Tested(slices.Concat(d.standby.versions, d.primary.versions)...) {
+		d.board.setDropped(name, "")
+		return
+	}
+	if d.postponed {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	want, primaryErr := c.primary.Leader.Definition(ctx, name)
-	have, standbyErr := c.standby.Leader.Definition(ctx, name)
-	if primaryErr != nil || standbyErr != nil {
+	have, err := d.standby.Leader.Definition(ctx, name)
+	if err != nil {
 		// A description fails while a shard is away, which that shard reports. The last result stays.
 		return
 	}
 	// Unlike a description, the telemetry has the exact numbers.
-	want.Config = c.primary.config(name)
-	have.Config = c.standby.config(name)
-	dropped := strings.Join(droppedSettings(have, want), ", ")
-	changed := c.board.setDropped(name, dropped)
+	have.Config = d.onStandby().Config
+	dropped := strings.Join(droppedSettings(have, d.onPrimary().Config, d.copied.indexes), ", ")
+	changed := d.board.setDropped(name, dropped)
 	if changed && dropped != "" {
-		c.Log.WarnContext(ctx, "the copy of collection "+name+" lacks settings of the primary: "+dropped, logfield.Collection(name))
+		d.Log.WarnContext(ctx, "the copy of collection "+name+" lacks settings of the primary: "+dropped, logfield.Collection(name))
 	}
 }

@@ -63,11 +63,10 @@ func mayPlaceShards(standby observation, leastPeers int) error {
 	return nil
 }
 
-// copyConfig returns the configuration for the copy of a collection on so many peers. Its optimizers are off, because
-// they would change the segments by which the follower knows the copy. The primary's collection has marks of its own if
-// an earlier release of vector has copied it from a standby, and they would pass for those of this follower.
+// copyConfig returns the configuration for the copy of a collection on so many peers. The primary's collection has marks of its
+// own if an earlier release of vector has copied it from a standby, and they would pass for those of this follower.
 func copyConfig(onPrimary object, peers int) object {
-	return collectionconfig.WithThreads(collectionconfig.ForPeers(marks.Unfollow(onPrimary), peers), 0)
+	return collectionconfig.ForPeers(marks.Unfollow(onPrimary), peers)
 }
 
 func markFor(onPrimary object) marks.Followed {
@@ -83,15 +82,17 @@ func creationRequest(onPrimary object, peers int) object {
 	return collectionconfig.WithMetadata(collectionconfig.Creation(config), metadata)
 }
 
-// settingsUpdate returns the update that gives a copy the primary's settings and metadata, or nil if its mark says that
-// it has them.
-func settingsUpdate(onStandby, onPrimary object, peers int) object {
+// harmlessUpdate returns the update that gives a copy the primary's metadata and strict mode, or nil if its mark says that
+// it has them. The limits on writes go into the mark, also those that the copy has from the defaults of its servers.
+func harmlessUpdate(onStandby, onPrimary object, peers int) object {
 	want := copyConfig(onPrimary, peers)
-	oldMark, _ := marks.FollowedOf(onStandby)
-	newMark := markFor(onPrimary)
-	newMark.Schema = oldMark.Schema
-	newMark.Settings = marks.Digest(want)
-	if encode(newMark) == encode(oldMark) {
+	mark, _ := marks.FollowedOf(onStandby)
+	before := encode(mark)
+	mark.Threads = markFor(onPrimary).Threads
+	mark.Limits = collectionconfig.WriteLimits(marks.Unfollow(onStandby), want)
+	harmless, _ := collectionconfig.Split(want)
+	mark.Settings = marks.Digest(harmless)
+	if encode(mark) == before {
 		return nil
 	}
 	metadata := object{}
@@ -101,17 +102,38 @@ func settingsUpdate(onStandby, onPrimary object, peers int) object {
 		}
 	}
 	maps.Copy(metadata, collectionconfig.Metadata(want))
-	metadata[marks.Follow] = encode(newMark)
-	return collectionconfig.WithMetadata(collectionconfig.Update(onStandby, want), metadata)
+	metadata[marks.Follow] = encode(mark)
+	update, _ := collectionconfig.Split(collectionconfig.Update(onStandby, want))
+	return collectionconfig.WithMetadata(collectionconfig.WithLimits(update, collectionconfig.Lifted(mark.Limits)), metadata)
+}
+
+// settingsUpdate returns the update that gives a copy the primary's other settings, or nil if its mark says that it has them.
+// Its optimizers stay off while a shard has a partial record, which knows the replicas by their segments.
+func settingsUpdate(onStandby, onPrimary object, peers int, partial bool) object {
+	want := copyConfig(onPrimary, peers)
+	switch {
+	case partial:
+		want = collectionconfig.WithThreads(want, 0)
+	case collectionconfig.Threads(want) == nil:
+		want = collectionconfig.WithThreads(want, "auto") // an update ignores null
+	}
+	mark, _ := marks.FollowedOf(onStandby)
+	_, settings := collectionconfig.Split(want)
+	if mark.Optimizers == marks.Digest(settings) {
+		return nil
+	}
+	mark.Optimizers = marks.Digest(settings)
+	_, update := collectionconfig.Split(collectionconfig.Update(onStandby, want))
+	return collectionconfig.WithMetadata(update, object{marks.Follow: encode(mark)})
 }
 
 // droppedSettings returns a sentence for each setting of the primary that a copy lacks, or has with another value.
-func droppedSettings(onStandby, onPrimary clusterapi.Definition) []string {
+func droppedSettings(onStandby clusterapi.Definition, onPrimary, indexes object) []string {
 	// A copy has its own numbers of replicas, so both sides are compared as if they had one.
-	have, want := copyConfig(onStandby.Config, 1), copyConfig(onPrimary.Config, 1)
+	have, want := copyConfig(onStandby.Config, 1), copyConfig(onPrimary, 1)
 	return slices.Concat(
 		collectionconfig.Mismatches("", want, have),
-		collectionconfig.Mismatches("index ", onPrimary.Indexes, onStandby.Indexes),
+		collectionconfig.Mismatches("index ", indexes, onStandby.Indexes),
 	)
 }
 
@@ -144,5 +166,6 @@ func compatible(before, now details) bool {
 	sameVectors := collectionconfig.SameVectors(before.Config, now.Config)
 	keys := keysOf(now)
 	lostAKey := slices.ContainsFunc(keysOf(before), func(k shardKey) bool { return !slices.Contains(keys, k) })
-	return sameCollection && sameLayout && sameVectors && !lostAKey
+	samePoints := sameVectors && collectionconfig.HidesUnindexed(before.Config) == collectionconfig.HidesUnindexed(now.Config)
+	return sameCollection && sameLayout && samePoints && !lostAKey
 }

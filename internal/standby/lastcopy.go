@@ -7,44 +7,64 @@ import (
 	"math/rand/v2"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/compare"
 )
 
 // sampleSize is the number of ids by which the follower tells whether the source still has the points of a copy.
 const sampleSize = 1000
 
-// sourceHasLostPoints reports whether the source lacks most points of the copy. It looks ids up, because counts would
-// not tell the old points from those that clients have written into an empty replacement.
-func (c *cycle) sourceHasLostPoints(ctx context.Context, s shardName, facts shardFacts) (bool, error) {
-	newest, _, _ := facts.copies.newest(facts.record)
-	sample, err := c.standby.sample(ctx, newest, s)
+// haltIfLost halts if a replica of the primary lacks most points of the copy.
+func (j *job) haltIfLost(ctx context.Context, peer peerID) error {
+	sample, err := j.sample(ctx)
 	if err != nil {
-		return false, fmt.Errorf("sampling the ids of the copy: %w", err)
+		return err
 	}
-	kept, err := c.primary.reader(facts.source.peer, s).RetrieveReplica(ctx, s.collection, s.id, sample, false)
-	if err != nil {
-		return false, fmt.Errorf("looking up the ids of the copy on the primary: %w", err)
-	}
-	lost := lacksMost(sample, kept)
-	if lost && facts.source.hidesPoints {
-		return false, errors.New("the primary's replica lacks most points of the copy, or hides them until they are indexed")
-	}
-	return lost, nil
+	return j.haltIfLacks(ctx, peer, sample)
 }
 
-// sample returns the ids of a random slice of a replica, or all ids of a small one.
-func (o observation) sample(ctx context.Context, peer clusterapi.PeerID, s shardName) ([]clusterapi.PointID, error) {
-	replica := o.reader(peer, s)
-	request := clusterapi.ScrollRequest{Limit: replica.strict.MostIDs(sampleSize)}
-	if total := 1 + o.pointsOf(s)/sampleSize; total > 1 {
-		request.Filter = sliceFilter(total, rand.IntN(total))
-	}
-	page, err := replica.ScrollReplica(ctx, s.collection, s.id, request)
+// haltIfLacks looks ids up, because counts would not tell the old points from those that clients have written into an
+// empty replacement.
+func (j *job) haltIfLacks(ctx context.Context, peer peerID, sample []clusterapi.PointID) error {
+	kept, err := j.primary.reader(peer, j.shardName).RetrieveReplica(ctx, j.shardName.collection, j.id, sample, false)
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("looking up the ids of the copy on the primary: %w", err)
 	}
-	var ids []clusterapi.PointID
-	for _, point := range page.Points {
-		ids = append(ids, point.ID)
+	if !lacksMost(len(sample), len(kept)) {
+		return nil
 	}
-	return ids, nil
+	// A replica that is being recovered lacks them too.
+	now, err := j.renew(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !now.isActive(peer, j.shardName):
+		return errInactive
+	case now.shard(peer, j.shardName).Local.Queue.Deferred > 0:
+		return errors.New("the primary's replica lacks most points of the copy, or hides them until they are indexed")
+	}
+	return j.halt(ctx, "the primary's replica may have been replaced, and has less than half of the copy's points")
+}
+
+// sample returns random ids of the fullest replica of the copy, or none if the copy cannot be the last one.
+func (j *job) sample(ctx context.Context) (sample []clusterapi.PointID, _ error) {
+	fullest, found := j.standby.fullest(j.shardName)
+	if !found || !mayBeLastCopy(j.shardName.collection, j.record()) {
+		return nil, nil
+	}
+	seen := 0
+	err := compare.EachID(ctx, j.standby.reader(fullest, j.shardName), j.shardName.collection, j.id, func(ids []clusterapi.PointID) error {
+		for _, id := range ids {
+			seen++
+			if len(sample) < sampleSize {
+				sample = append(sample, id)
+			} else if i := rand.IntN(seen); i < sampleSize {
+				sample[i] = id
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("sampling the ids of the copy: %w", err)
+	}
+	return sample, nil
 }

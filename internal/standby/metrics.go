@@ -9,7 +9,7 @@ import (
 
 var (
 	ageMetric = prometheus.NewDesc("shepherd_standby_age_seconds",
-		"Age of the standby's copy of a collection, for writes and for deletes. +Inf if it is unknown.", []string{"collection", "kind"}, nil)
+		"Age of the standby's copy of a collection, which is the same for both kinds, writes and deletes. +Inf if it is unknown.", []string{"collection", "kind"}, nil)
 	haltedMetric = prometheus.NewDesc("shepherd_standby_halted",
 		"1 while a collection is not copied until an operator acts.", []string{"collection"}, nil)
 	followingMetric = prometheus.NewDesc("shepherd_standby_following",
@@ -17,35 +17,35 @@ var (
 )
 
 type metrics struct {
-	bytes      prometheus.Counter
-	spotChecks *prometheus.CounterVec
-	rpo        *prometheus.GaugeVec
+	bytes  prometheus.Counter
+	audits *prometheus.CounterVec
+	rpo    *prometheus.GaugeVec
 }
 
 func newMetrics(o Options) metrics {
 	m := metrics{
-		bytes: prometheus.NewCounter(prometheus.CounterOpts{Name: "shepherd_standby_received_bytes_total", Help: "Bytes of snapshots from the primary, as compressed."}),
-		spotChecks: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "shepherd_standby_audits_total", Help: "Comparisons of a slice with the primary, by result: passed, different or failed.",
+		bytes: prometheus.NewCounter(prometheus.CounterOpts{Name: "shepherd_standby_received_bytes_total", Help: "Bytes of points from the primary, and of snapshots as compressed."}),
+		audits: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "shepherd_standby_audits_total", Help: "Comparisons of a page of points with the primary, by result: passed, different or failed.",
 		}, []string{"result"}),
-		rpo: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "shepherd_standby_rpo_seconds", Help: "Recovery point objective, for writes and for deletes."}, []string{"kind"}),
+		rpo: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "shepherd_standby_rpo_seconds", Help: "Recovery point objective, which is the same for both kinds."}, []string{"kind"}),
 	}
 	for _, result := range []string{"passed", "different", "failed"} {
-		m.spotChecks.WithLabelValues(result)
+		m.audits.WithLabelValues(result)
 	}
 	m.rpo.WithLabelValues("writes").Set(o.RPO.Seconds())
-	m.rpo.WithLabelValues("deletes").Set(o.DeletesRPO.Seconds())
+	m.rpo.WithLabelValues("deletes").Set(o.RPO.Seconds())
 	return m
 }
 
-func (m metrics) countSpotCheck(result string) { m.spotChecks.WithLabelValues(result).Inc() }
+func (m metrics) countAudit(result string) { m.audits.WithLabelValues(result).Inc() }
 
 // Describe implements prometheus.Collector.
 func (f *Follower) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector. Ages grow while a cycle hangs.
 func (f *Follower) Collect(to chan<- prometheus.Metric) {
-	for _, c := range []prometheus.Collector{f.board.bytes, f.board.spotChecks, f.board.rpo} {
+	for _, c := range []prometheus.Collector{f.board.bytes, f.board.audits, f.board.rpo} {
 		c.Collect(to)
 	}
 	s := f.Status()

@@ -157,7 +157,7 @@ func comparedWhole(primary observation, report Report) map[shardName]bool {
 	left := int64(contentsBudget)
 	for _, s := range primary.lastingShards() {
 		active := primary.active(s)
-		if len(active) < 2 {
+		if len(active) == 0 {
 			continue
 		}
 		status := primary.shard(active[0], s).Local

@@ -7,69 +7,98 @@ import (
 	"slices"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 )
 
 // review puts the objections that need no comparison into the status. They stay there while the primary is away, so
 // that a forced promotion can name them.
 func (c *cycle) review(ctx context.Context) (err error) {
-	c.report, err = readReport(ctx, c.primary.Leader)
+	c.pair.report, err = readReport(ctx, c.primary.Leader)
 	if err != nil {
 		return fmt.Errorf("observing the primary: %w", err)
 	}
-	c.objections = slices.Concat(
+	c.pair.objections = slices.Concat(
 		collectionObjections(c.standby, c.primary),
-		declarationObjections(c.Declarations, c.report.Declarations),
+		declarationObjections(c.Declarations, c.pair.report.Declarations),
 	)
-	first := unevenCounts(c.primary)
-	var second replicaCounts
-	if len(first) > 0 {
-		second = c.countAgain(ctx)
+	counts := &c.pair.counts
+	if c.primary.read.Sub(counts.read) >= countAgainAfter {
+		*counts = countHistory{first: counts.second, second: unevenCounts(c.primary), read: c.primary.read}
 	}
-	c.board.setObjections(slices.Concat(c.objections, replicaObjections(c.primary, c.report, first, second)))
+	c.board.setObjections(slices.Concat(c.pair.objections, replicaObjections(c.primary, c.pair.report, counts.first, counts.second)))
 	return nil
 }
 
 // countAgainAfter is the time that a write gets to reach all replicas.
 const countAgainAfter = 2 * time.Second
 
-// countAgain returns nil after a failure, because a warning must not hold up the copies.
-func (c *cycle) countAgain(ctx context.Context) replicaCounts {
-	if wait.Sleep(ctx, countAgainAfter) != nil {
-		return nil
-	}
-	primary, err := observe(ctx, c.Primary)
-	if err != nil {
-		return nil
-	}
-	return unevenCounts(primary)
+// countHistory has the uneven counts of two observations, the second of which was read at some time.
+type countHistory struct {
+	first, second replicaCounts
+	read          time.Time
 }
 
-// compareReplicas compares the Active replicas of each shard of the primary. The standby has a copy of one of them, and
-// the rejoin that follows a promotion overwrites the others.
-func compareReplicas(ctx context.Context, primary observation, report Report) ([]objection, error) {
-	whole := comparedWhole(primary, report)
+// compareReplicas compares the Active replicas of each shard in both clusters, after a cycle that has found nothing new. The
+// standby has a copy of one replica of the primary, and the rejoin that follows a promotion overwrites the others. Points in
+// which only the standby differs are copied again.
+func (c *cycle) compareReplicas(ctx context.Context) ([]objection, error) {
+	whole := comparedWhole(c.primary, c.pair.report)
 	var objections []objection
-	for _, s := range primary.lastingShards() {
-		objections = append(objections, awayObjections(primary, s)...)
-		shard := compare.Shard{Collection: s.collection, ID: s.id, IDsOnly: !whole[s]}
-		for _, peer := range primary.active(s) {
-			shard.Replicas = append(shard.Replicas, primary.reader(peer, s))
-		}
-		if len(shard.Replicas) < 2 {
-			continue
-		}
-		_, err := shard.Compare(ctx, func(compare.Difference) error { return errDifferent })
-		switch {
-		case errors.Is(err, errDifferent):
-			objections = append(objections, replicasDiffer(s))
-		case err != nil:
-			return nil, fmt.Errorf("on the primary, %w (%s does without)", err, replicasFlag)
+	for _, name := range c.primary.lasting() {
+		for _, s := range c.collection(name).all() {
+			objections = append(objections, awayObjections(c.primary, s.shardName)...)
+			j := job{cycle: c, shard: s, primary: c.primary, standby: c.standby, ends: c.ends[s.shardName]}
+			switch err := j.compareAll(ctx, whole[s.shardName]); {
+			case errors.Is(err, errDifferent):
+				objections = append(objections, replicasDiffer(s.shardName))
+			case err != nil:
+				return nil, fmt.Errorf("%s: %w (%s does without the comparison)", s.shardName, err, replicasFlag)
+			}
 		}
 	}
 	return objections, nil
 }
 
-// errDifferent ends a comparison at its first difference.
-var errDifferent = errors.New("the replicas differ")
+// These end a comparison early.
+var (
+	errDifferent = errors.New("the replicas differ")
+	errTooMany   = errors.New("too many points differ")
+)
+
+// mostMended bounds the points of a shard that are copied again one by one.
+const mostMended = 100_000
+
+func (j *job) compareAll(ctx context.Context, contents bool) error {
+	shard := compare.Shard{Collection: j.shardName.collection, ID: j.id, IDsOnly: !contents}
+	for _, peer := range j.primary.active(j.shardName) {
+		shard.Replicas = append(shard.Replicas, j.primary.reader(peer, j.shardName))
+	}
+	originals := len(shard.Replicas)
+	// Otherwise the clusters may hide different points, and the copy is a snapshot from after the last write.
+	if j.showsDeletes() {
+		for _, peer := range j.standby.active(j.shardName) {
+			shard.Replicas = append(shard.Replicas, j.standby.reader(peer, j.shardName))
+		}
+	}
+	if len(shard.Replicas) < 2 {
+		return nil
+	}
+	var differing []clusterapi.PointID
+	counts, err := shard.Compare(ctx, func(d compare.Difference) error {
+		if !allSame(d.Versions[:originals]) {
+			return errDifferent
+		}
+		if differing = append(differing, d.ID); len(differing) > mostMended {
+			return errTooMany
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, errTooMany):
+		return j.mend(ctx, j.record().Peer, differing, true)
+	case err != nil || len(differing) == 0:
+		return err
+	}
+	return j.mend(ctx, j.record().Peer, differing, needsWholeCopy(len(differing), int(slices.Max(counts))))
+}

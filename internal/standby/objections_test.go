@@ -22,6 +22,14 @@ func keeping(digest string) Declarations {
 
 func (s *scene) publish(r Report) { s.from.Metadata[reportKey] = encode(r) }
 
+// lookTwice lets the follower count the points of the primary two times.
+func (s *scene) lookTwice() {
+	for range 2 {
+		time.Sleep(observationLife)
+		s.catchUp()
+	}
+}
+
 func (s *scene) warnings() string { return strings.Join(s.Status().Warnings, "\n") }
 
 // overridingAllBut returns a promotion with all flags that override an objection, except one.
@@ -63,7 +71,7 @@ func TestOnlyItsOwnFlagOverridesAnObjection(t *testing.T) {
 	for name, c := range objected {
 		play(t, name, func(s *scene) {
 			c.arrange(s)
-			s.catchUp()
+			s.lookTwice()
 			assert.Contains(s.t, s.warnings(), c.fact)
 
 			s.closeGate()
@@ -86,7 +94,7 @@ func TestAFailoverNamesTheLastKnownObjections(t *testing.T) {
 	for name, c := range objected {
 		play(t, name, func(s *scene) {
 			c.arrange(s)
-			s.catchUp()
+			s.lookTwice()
 			s.from.Away[1] = true
 			require.Error(s.t, s.Cycle(s.t.Context()))
 			require.NoError(s.t, s.promote(Promotion{Force: true}))
@@ -159,18 +167,15 @@ func TestAWriteOnItsWayIsNoDifference(t *testing.T) {
 		"it is queued":       func(s *scene) { s.original().Replica(1).Queued = 1 },
 		"an optimizer works": func(s *scene) { s.original().Replica(1).Status = "yellow" },
 		"it arrives": func(s *scene) {
-			began := time.Now()
-			s.from.On("/telemetry", func() {
-				if time.Since(began) >= countAgainAfter {
-					s.write()
-				}
-			})
+			time.Sleep(observationLife)
+			s.catchUp()
+			s.write()
 		},
 	} {
 		play(t, name, func(s *scene) {
 			s.original().Replica(2).IDs = []int{1, 2, 3, 4, 5}
 			arrange(s)
-			s.catchUp()
+			s.lookTwice()
 			assert.Empty(s.t, s.warnings())
 		})
 	}

@@ -1,9 +1,11 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
@@ -16,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
+	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
@@ -64,15 +67,24 @@ func ThroughProxy(url string, client *http.Client) clusterclient.Cluster {
 // observation is what a majority of a cluster's peers report.
 type observation struct {
 	clusterclient.Majority
-	// at is a time before they were asked.
-	at    time.Time
-	phase Phase
+	// read is a time before they were asked, and at one before they last confirmed all that their consensus decides.
+	read, at time.Time
+	phase    Phase
+	terms    marks.Terms
+	progress marks.Progress
+	aliases  map[string]string
 	// refusesWrites is true while the WriteGate is closed.
 	refusesWrites bool
 	views         map[clusterapi.PeerID]map[string]details
 	// collections is the leader's view.
 	collections map[string]details
 	versions    []string
+
+	// A watcher sets these. serial counts its reads. committed is when it first saw the commit, and settled is true if all
+	// peers had applied that before this read.
+	serial    uint64
+	committed time.Time
+	settled   bool
 }
 
 func observe(ctx context.Context, c clusterclient.Cluster) (observation, error) {
@@ -83,26 +95,50 @@ func observe(ctx context.Context, c clusterclient.Cluster) (observation, error) 
 	if err != nil {
 		return observation{}, err
 	}
-	phase, err := majority.Leader.Metadata(ctx, phaseKey)
-	if err != nil {
-		return observation{}, err
-	}
-	closed, err := gateClosed(ctx, majority.Leader)
-	if err != nil {
-		return observation{}, err
-	}
-	o := observation{Majority: majority, at: at, phase: Phase(phase), refusesWrites: closed}
-	err = o.readViews(ctx)
+	o := observation{Majority: majority, read: at, at: at}
+	var asking errgroup.Group
+	asking.Go(func() error { return o.readViews(ctx) })
+	asking.Go(func() error { return o.readMetadata(ctx) })
+	asking.Go(func() (err error) {
+		o.aliases, err = majority.Leader.Aliases(ctx)
+		return err
+	})
+	err = asking.Wait()
 	return o, err
+}
+
+func (o *observation) readMetadata(ctx context.Context) error {
+	phase, err := o.Leader.Metadata(ctx, phaseKey)
+	if err != nil {
+		return err
+	}
+	o.phase = Phase(phase)
+	if o.refusesWrites, err = gateClosed(ctx, o.Leader); err != nil {
+		return err
+	}
+	if o.terms, err = clusterclient.ReadTerms(ctx, o.Leader); err != nil || !o.phase.hasCopies() {
+		return err
+	}
+	progress, err := o.Leader.Metadata(ctx, marks.ProgressKey)
+	o.progress = marks.ProgressOf(progress)
+	return err
+}
+
+// checkFollowing returns an error if somebody else has promoted the standby. That happens when the node of this follower was
+// cut off, and another follower has replaced it.
+func (o observation) checkFollowing(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	phase, err := o.Leader.Metadata(ctx, phaseKey)
+	if err == nil && Phase(phase) != Following {
+		return errors.New("the standby was promoted during the copy")
+	}
+	return err
 }
 
 // readViews asks all peers at once for their versions and collections.
 func (o *observation) readViews(ctx context.Context) error {
 	o.views = map[clusterapi.PeerID]map[string]details{}
-	readView := (*clusterapi.Client).Details
-	if o.refusesWrites {
-		readView = (*clusterapi.Client).OptimizerDetails
-	}
 	var mu sync.Mutex
 	var asking errgroup.Group
 	for id, peer := range o.Peers {
@@ -111,7 +147,7 @@ func (o *observation) readViews(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			view, err := readView(peer, ctx)
+			view, err := peer.Details(ctx)
 			if err != nil {
 				return err
 			}
@@ -150,14 +186,6 @@ func (o observation) clients(peers []clusterapi.PeerID) []*clusterapi.Client {
 	return clients
 }
 
-// commit leaves out the entry that has closed the WriteGate, so that the cycles of a planned switch stay incremental.
-func (o observation) commit() uint64 {
-	if o.refusesWrites {
-		return o.Commit - 1
-	}
-	return o.Commit
-}
-
 // shardName names a shard. It has the same id in both clusters.
 type shardName struct {
 	collection string
@@ -165,6 +193,12 @@ type shardName struct {
 }
 
 func (s shardName) String() string { return fmt.Sprintf("shard %s/%d", s.collection, s.id) }
+
+func (s shardName) field() slog.Attr { return logfield.ShardOf(s.collection, s.id) }
+
+func (s shardName) compare(other shardName) int {
+	return cmp.Or(cmp.Compare(s.collection, other.collection), cmp.Compare(s.id, other.id))
+}
 
 // argument returns the name as commands take it.
 func (s shardName) argument() string { return fmt.Sprintf("%s/%d", s.collection, s.id) }
@@ -178,12 +212,41 @@ func (o observation) lastingShards() (shards []shardName) {
 }
 
 func (o observation) shard(peer clusterapi.PeerID, s shardName) clusterapi.ShardDetails {
-	for _, shard := range o.views[peer][s.collection].Shards {
-		if shard.ID == s.id {
-			return shard
-		}
+	return shardIn(o.views[peer], s)
+}
+
+func shardIn(view map[string]details, s shardName) clusterapi.ShardDetails {
+	shards := view[s.collection].Shards
+	if i, found := slices.BinarySearchFunc(shards, s.id, func(d clusterapi.ShardDetails, id clusterapi.ShardID) int { return cmp.Compare(d.ID, id) }); found {
+		return shards[i]
 	}
 	return clusterapi.ShardDetails{}
+}
+
+// states returns the replicas of a shard as the leader sees them.
+func (o observation) states(s shardName) clusterclient.States {
+	return shardIn(o.collections, s).States
+}
+
+func (o observation) isActive(peer peerID, s shardName) bool {
+	return slices.Contains(o.active(s), peer)
+}
+
+// agreesOn reports whether all peers that answer have the same configuration and shards of a collection.
+func (o observation) agreesOn(collection string) bool {
+	for _, view := range o.views {
+		own := view[collection]
+		if encode(own.Config) != encode(o.config(collection)) || !slices.Equal(shardsOf(own), shardsOf(o.collections[collection])) {
+			return false
+		}
+	}
+	return true
+}
+
+// sendsOnlyReplica reports whether a peer has the one Active replica of a shard, and transfers it. The receiver then logs
+// every write from now on.
+func (o observation) sendsOnlyReplica(peer peerID, s shardName) bool {
+	return o.shard(peer, s).Local.Status == "" && len(o.states(s)) > 1 && len(o.active(s)) == 1 && len(o.activeButAway(s)) == 0
 }
 
 // active returns the peers that answer, have loaded a replica of their own, and have it Active in every view, in order.
@@ -204,25 +267,16 @@ func (o observation) active(s shardName) []clusterapi.PeerID {
 
 // activeButAway returns the peers that do not answer, and whose replica of a shard the leader has as Active, in order.
 func (o observation) activeButAway(s shardName) (peers []clusterapi.PeerID) {
-	for _, shard := range o.collections[s.collection].Shards {
-		for peer, state := range shard.States {
-			if shard.ID == s.id && state == clusterapi.Active && o.Peers[peer] == nil {
-				peers = append(peers, peer)
-			}
+	for peer, state := range o.states(s) {
+		if state == clusterapi.Active && o.Peers[peer] == nil {
+			peers = append(peers, peer)
 		}
 	}
 	slices.Sort(peers)
 	return peers
 }
 
-// staysYellow reports whether a wait for the optimizers of a replica might never end: none runs, and no write will
-// start one.
-func (o observation) staysYellow(peer clusterapi.PeerID, s shardName) bool {
-	status := o.shard(peer, s).Local
-	return o.refusesWrites && status != nil && status.OptimizersIdle()
-}
-
-// optimizing reports whether an optimizer may be working on a replica, so that a snapshot of it may lack deletes.
+// optimizing reports whether an optimizer may be working on a replica.
 func (o observation) optimizing(peer clusterapi.PeerID, s shardName) bool {
 	status := o.shard(peer, s).Local
 	return status != nil && status.Optimizing() && !collectionconfig.OptimizersOff(o.config(s.collection))
@@ -236,12 +290,29 @@ func (o observation) points(collection string) (sum int) {
 	return sum
 }
 
-// pointsOf estimates the points of the fullest Active replica of a shard.
-func (o observation) pointsOf(s shardName) (most int) {
-	for _, peer := range o.active(s) {
-		most = max(most, o.shard(peer, s).Local.Points)
+// fullest returns the Active replica of a shard that reports the most points.
+func (o observation) fullest(s shardName) (peer peerID, found bool) {
+	active := o.active(s)
+	if len(active) == 0 {
+		return 0, false
 	}
-	return most
+	return slices.MaxFunc(active, func(a, b peerID) int { return cmp.Compare(o.shard(a, s).Local.Points, o.shard(b, s).Local.Points) }), true
+}
+
+// pointsOf estimates the points of a shard.
+func (o observation) pointsOf(s shardName) int {
+	if peer, found := o.fullest(s); found {
+		return o.shard(peer, s).Local.Points
+	}
+	return 0
+}
+
+// bytesOf estimates the size of a shard.
+func (o observation) bytesOf(s shardName) int64 {
+	if peer, found := o.fullest(s); found {
+		return o.shard(peer, s).Local.VectorsBytes + o.shard(peer, s).Local.PayloadsBytes
+	}
+	return 0
 }
 
 // followed returns the collections that have a mark, in order.
@@ -260,40 +331,4 @@ func shardsOf(c details) (names []shardName) {
 		names = append(names, shardName{c.Name, s.ID})
 	}
 	return names
-}
-
-// replicasByLeader reads the replicas of a shard of the standby. Unlike active, it goes by the leader's view alone, and
-// by its view of now: a snapshot has to reach every replica that the consensus calls Active.
-func (o observation) replicasByLeader(ctx context.Context, s shardName) (replicas, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	view, err := o.Leader.CollectionCluster(ctx, s.collection)
-	if err != nil {
-		return replicas{}, err
-	}
-	r := replicas{manifests: map[clusterapi.PeerID]clusterapi.Manifest{}}
-	r.transfers = slices.DeleteFunc(view.Transfers, func(t clusterapi.Transfer) bool { return t.Shard != s.id })
-	for _, replica := range view.Replicas {
-		if replica.Shard != s.id {
-			continue
-		}
-		if replica.State != clusterapi.Active {
-			r.inactive = append(r.inactive, replica.Peer)
-			continue
-		}
-		peer := o.Peers[replica.Peer]
-		if peer == nil {
-			r.absent = append(r.absent, replica.Peer)
-			continue
-		}
-		r.manifests[replica.Peer], err = peer.Manifest(ctx, s.collection, s.id)
-		// A replica that was killed while it applied a snapshot comes back Active but not loaded, and answers 500.
-		if err != nil && !clusterapi.HasStatus(err, http.StatusInternalServerError) {
-			return r, err
-		}
-	}
-	if len(r.manifests) == 0 {
-		return r, errors.New("no peer of the standby that answers has an Active replica: see shepherd status")
-	}
-	return r, nil
 }

@@ -35,15 +35,3 @@ func TestAPeerWithoutItsReplicaIsNoSource(t *testing.T) {
 	assert.Empty(t, seen.active(shardName{"c", 0}))
 	assert.False(t, seen.optimizing(1, shardName{"c", 0}))
 }
-
-func TestANewShardKeyHoldsTheRecoveryPointBack(t *testing.T) {
-	t.Parallel()
-	play(t, "", func(s *scene) {
-		c := cycle{Follower: s.Follower}
-		_, err := c.begin(s.t.Context())
-		require.NoError(s.t, err)
-		s.original().Shards = append(s.original().Shards, s.from.NewShard(1, "new"))
-		require.NoError(s.t, c.observeAgain(s.t.Context(), "c"))
-		assert.Zero(s.t, c.at)
-	})
-}

@@ -1,12 +1,14 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
@@ -14,8 +16,8 @@ import (
 // Promote turns the copies into ordinary collections, and returns the recovery point of each. Without force, it first
 // waits until the primary refuses writes and everything is copied, and refuses if there is an objection. It can be
 // repeated after an interruption.
-func (f *Follower) Promote(ctx context.Context, p Promotion, say func(string)) (map[string]RecoveryPoint, error) {
-	run := promoter{Follower: f, Promotion: p, say: say, points: map[string]RecoveryPoint{}}
+func (f *Follower) Promote(ctx context.Context, p Promotion, say func(string)) (map[string]time.Time, error) {
+	run := &promoter{Follower: f, Promotion: p, say: say, points: map[string]time.Time{}}
 	err := f.command(ctx, run.promote)
 	return run.points, err
 }
@@ -26,10 +28,15 @@ type promoter struct {
 	Promotion
 	say func(string)
 	// points has the recovery point of each collection that is promoted.
-	points map[string]RecoveryPoint
+	points map[string]time.Time
+	// closedSince is when the primary was first seen to refuse writes, and compared is true once the replicas were compared since.
+	closedSince time.Time
+	compared    bool
+	// primaryTerm is the term that the primary has now, if it answers.
+	primaryTerm uint64
 }
 
-func (p promoter) promote(ctx context.Context) error {
+func (p *promoter) promote(ctx context.Context) error {
 	var standby observation
 	err := retry(ctx, "the standby", p.say, func(ctx context.Context) (err error) {
 		standby, err = observe(ctx, p.Standby)
@@ -47,6 +54,8 @@ func (p promoter) promote(ctx context.Context) error {
 			return fmt.Errorf("nothing is promoted: %w", err)
 		}
 		p.say("The primary refuses writes, and the standby has " + p.promised() + ".")
+	} else if p.raisesTerm(standby.phase) {
+		p.warnOfLivePrimary(ctx)
 	}
 
 	before, objections := p.Status(), p.board.knownObjections()
@@ -66,52 +75,73 @@ func (p promoter) promote(ctx context.Context) error {
 	return nil
 }
 
-// catchUp returns nil after a cycle that began while the primary refused writes, and that found nothing new and
-// no objection.
-func (p promoter) catchUp(ctx context.Context) error {
-	primary, err := observe(ctx, p.Primary)
+// warnOfLivePrimary asks only for a moment, because a forced promotion is usually for a primary that is lost.
+func (p *promoter) warnOfLivePrimary(ctx context.Context) {
+	m, err := quickly(p.Primary).Majority(ctx)
 	if err != nil {
-		return fmt.Errorf("the primary does not answer (if it is lost, use --force): %w", err)
+		return
 	}
-	if err := mayCatchUp(primary); err != nil {
-		return err
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	p.primaryTerm, _ = clusterclient.ReadTerm(ctx, m.Leader, marks.TermKey) // otherwise the last cycle has copied it
+	if closed, err := gateClosed(ctx, m.Leader); err == nil && !closed {
+		p.say("The primary answers, and this promotion will stop its writes. To test the standby without that, use --rehearse. " +
+			"shepherd standby reclaim on the primary takes the role back.")
 	}
-	c := cycle{Follower: p.Follower, final: true}
-	if err := c.run(ctx); err != nil {
-		return err
-	}
-	if c.busy != "" {
-		return errors.New(c.busy)
-	}
-	return p.approve(ctx, &c)
 }
 
-// approve returns a halt if there are objections after the last cycle.
-func (p promoter) approve(ctx context.Context, last *cycle) error {
-	if p.AllowDifferingReplicas {
-		return p.checkObjections(last.objections)
+// catchUp returns nil after a cycle that began while the primary refused writes, and that found nothing new and
+// no objection.
+func (p *promoter) catchUp(ctx context.Context) error {
+	last, err := p.lastCycle(ctx)
+	switch {
+	case err != nil:
+		return err
+	case p.compared || p.AllowDifferingReplicas:
+		return p.checkObjections(p.pair.objections)
 	}
-	found, err := compareReplicas(ctx, last.primary, last.report)
+	found, err := last.compareReplicas(ctx)
 	if err != nil {
 		return err
 	}
 	// The comparison overrules what the counts and the primary's tend have said.
-	objections := slices.Concat(last.objections, found)
-	p.board.setObjections(objections)
+	objections := slices.Concat(p.pair.objections, found)
 	if err := p.checkObjections(objections); err != nil {
+		p.board.setObjections(objections)
 		return err
 	}
 	// The comparison may have taken so long that somebody has cancelled the switch.
-	primary, err := observe(ctx, p.Primary)
-	if err != nil {
-		return err
-	}
-	return mayCatchUp(primary)
+	p.compared = true
+	return p.catchUp(ctx)
 }
 
-// release makes all replicas equal, and only then removes the marks. Replicas that differ would stay Active and different.
-func (p promoter) release(ctx context.Context, planned bool) error {
-	standby, err := observe(ctx, p.Standby)
+// lastCycle returns a cycle that has found nothing to copy while the primary refused writes.
+func (p *promoter) lastCycle(ctx context.Context) (*cycle, error) {
+	primary, err := p.primarySince(ctx, time.Now())
+	if err != nil {
+		return nil, fmt.Errorf("the primary does not answer (if it is lost, use --force): %w", err)
+	}
+	if err := mayCatchUp(primary); err != nil {
+		p.closedSince, p.compared = time.Time{}, false
+		return nil, err
+	}
+	p.closedSince = cmp.Or(p.closedSince, primary.at)
+	c := &cycle{Follower: p.Follower, final: true, closedSince: p.closedSince}
+	if err := c.run(ctx, nil); err != nil {
+		return nil, err
+	}
+	if why := c.busy.Load(); why != nil {
+		return nil, errors.New(*why)
+	}
+	if p.compared {
+		p.board.setObjections(p.pair.objections)
+	}
+	return c, mayCatchUp(c.primary)
+}
+
+// release drops the replicas that differ, and only then removes the marks. They would stay Active and different.
+func (p *promoter) release(ctx context.Context, planned bool) error {
+	standby, err := p.standbyNow(ctx)
 	if err != nil {
 		return err
 	}
@@ -122,13 +152,19 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 	if err := p.requestAdoption(ctx, standby); err != nil {
 		return err
 	}
+	// The term counts only once the promotion has ended. It comes first, so that a repeat need not know what was interrupted.
+	if p.raisesTerm(standby.phase) {
+		if err := storeTerm(ctx, standby.Leader, marks.TermKey, standby.terms.Own, termAfter(standby.terms, p.primaryTerm, time.Now())); err != nil {
+			return err
+		}
+	}
 	if err := p.setPhase(ctx, standby, Promoting); err != nil {
 		return err
 	}
 	for _, copied := range standby.followed() {
-		point := oldest(points[copied.Name], time.Time{})
+		point := points[copied.Name]
 		p.points[copied.Name] = point
-		p.Log.InfoContext(ctx, "promoting collection "+copied.Name, "writes", point.Writes, "deletes", point.Deletes, logfield.Collection(copied.Name))
+		p.Log.InfoContext(ctx, "promoting collection "+copied.Name, "writes", point, logfield.Collection(copied.Name))
 		if !planned {
 			p.say(copied.Name + ": " + losses(point, time.Now()))
 		}
@@ -136,13 +172,16 @@ func (p promoter) release(ctx context.Context, planned bool) error {
 			return err
 		}
 	}
-	p.board.forgetAll()
+	for _, c := range p.Status().Collections {
+		p.forget(c.Name)
+	}
+	p.board.setObjections(nil)
 	return p.setPhase(ctx, standby, Promoted)
 }
 
 // requestAdoption makes tend take the declarations as it finds them. That includes the absence of any tokens: a Secret
 // may still hold one that the primary has revoked by deleting their collection.
-func (p promoter) requestAdoption(ctx context.Context, standby observation) error {
+func (p *promoter) requestAdoption(ctx context.Context, standby observation) error {
 	declaresTokens := len(p.Declarations["auth.tokens"]) > 0
 	if declaresTokens && !standby.has(marks.TokenCollection) {
 		// tend sets the replication factor of its own values afterwards.
@@ -157,63 +196,56 @@ func (p promoter) requestAdoption(ctx context.Context, standby observation) erro
 	return standby.Leader.SetMetadata(ctx, marks.AdoptDeclarations, "true")
 }
 
-// settleAll returns the recovery points of the shards of each copy.
-func (p promoter) settleAll(ctx context.Context, standby observation) (map[string][]RecoveryPoint, error) {
-	points := map[string][]RecoveryPoint{}
+// settleAll returns the recovery point of each copy, which is that of its oldest shard.
+func (p *promoter) settleAll(ctx context.Context, standby observation) (map[string]time.Time, error) {
+	points := map[string]time.Time{}
 	for _, copied := range standby.followed() {
-		for _, s := range shardsOf(copied) {
-			has, err := p.settle(ctx, standby, s)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w (--force --ignore %s/%d promotes without it)", s, err, s.collection, s.id)
+		c := p.collection(copied.Name)
+		p.adopt(ctx, c, standby)
+		for i, s := range c.all() {
+			point, err := p.settle(ctx, standby, s)
+			ignored := p.ignores(s.shardName) && (errors.Is(err, errNoReplica) || errors.Is(err, errNoneCurrent))
+			if err != nil && !ignored {
+				return nil, fmt.Errorf("%s: %w (--force --ignore %s promotes it as it is)", s.shardName, err, s.argument())
 			}
-			points[copied.Name] = append(points[copied.Name], has.RecoveryPoint)
+			if i == 0 || point.Before(points[copied.Name]) {
+				points[copied.Name] = point
+			}
 		}
 	}
 	return points, nil
 }
 
-// settle leaves a shard with equal replicas only, and returns what they have. tend replaces those that are dropped.
-func (p promoter) settle(ctx context.Context, standby observation, s shardName) (revision, error) {
-	if p.ignores(s) {
-		return revision{}, nil
+// settle leaves a shard with equal replicas only, and returns their recovery point. tend replaces those that are dropped.
+func (p *promoter) settle(ctx context.Context, standby observation, s *shard) (time.Time, error) {
+	rec := s.record()
+	if rec.LacksDeletes && !p.ignores(s.shardName) {
+		return time.Time{}, haltError{errLacksDeletes}
 	}
-	if err := checkNotRecovering(standby, s); err != nil {
-		return revision{}, err
+	if rec.LacksDeletes {
+		rec.Writes = time.Time{}
 	}
-	copies, err := standby.replicasByLeader(ctx, s)
+	all, err := standby.replicasByLeader(ctx, s.shardName)
 	if err != nil {
-		return revision{}, err
+		return time.Time{}, err
 	}
-	rec := p.record(standby, s)
-	if err := p.checkCurrent(copies, rec); err != nil {
-		return revision{}, err
+	if rec.Replacing == nil && !rec.IsPartial() {
+		return rec.Writes, nil
 	}
-	for _, t := range copies.transfers {
+	kept, known := replicasToKeep(rec.Replacing, standby.active(s.shardName)), true
+	if rec.Replacing == nil {
+		if kept, rec.Writes, known, err = standby.newestPartial(ctx, s.shardName, rec, all.active); err != nil {
+			return time.Time{}, err
+		}
+	}
+	if len(kept) == 0 || !known && len(all.absent) > 0 {
+		return time.Time{}, errNoneCurrent
+	}
+	for _, t := range all.transfers {
 		if err := standby.Leader.AbortTransfer(ctx, s.collection, s.id, t.From, t.To); err != nil {
-			return revision{}, err
+			return time.Time{}, err
 		}
 	}
-	has, err := standby.equalize(ctx, s, copies, rec)
-	if err != nil {
-		return revision{}, err
-	}
-	return has, standby.dropUnequal(ctx, s, has.Signature)
-}
-
-// dropUnequal drops the replicas that are away or not Active, if all others have a signature. They would return with
-// old points, because the WAL of a copy has nothing from which the server could recover them.
-func (o observation) dropUnequal(ctx context.Context, s shardName, wanted string) error {
-	copies, err := o.replicasByLeader(ctx, s)
-	if err != nil {
-		return err
-	}
-	if len(copies.without(wanted)) > 0 {
-		return errors.New("its replicas have changed")
-	}
-	for _, peer := range slices.Concat(copies.inactive, copies.absent) {
-		if err := o.Leader.DropReplica(ctx, s.collection, s.id, peer); err != nil {
-			return err
-		}
-	}
-	return nil
+	others := slices.DeleteFunc(slices.Concat(all.unusable, all.active), func(peer peerID) bool { return slices.Contains(kept, peer) })
+	return rec.Writes, standby.dropReplicas(ctx, s.shardName, others)
 }

@@ -18,7 +18,9 @@ import (
 type Promotion struct {
 	// Force does without the primary.
 	Force bool `json:"force"`
-	// Ignore has shards, as COLLECTION/SHARD, whose replicas are left as they are.
+	// Rehearse is Force, and leaves the term alone, so that the primary goes on taking writes.
+	Rehearse bool `json:"rehearse"`
+	// Ignore has shards, as COLLECTION/SHARD, that are promoted without a usable replica, or with points that may be deleted.
 	Ignore []string `json:"ignore"`
 	// Each of these overrides one kind of objection to a planned promotion.
 	AllowDifferingReplicas     bool `json:"allowDifferingReplicas"`
@@ -35,7 +37,12 @@ func mayPromote(phase Phase) error {
 
 // isPlanned reports whether the promotion first copies the primary's last writes. One that continues after an
 // interruption cannot, because some of its collections are no copies any more.
-func (p Promotion) isPlanned(phase Phase) bool { return phase == Following && !p.Force }
+func (p Promotion) isPlanned(phase Phase) bool { return phase == Following && !p.Force && !p.Rehearse }
+
+// raisesTerm is false for the plain repeat of an interrupted promotion, which may have been a rehearsal.
+func (p Promotion) raisesTerm(phase Phase) bool {
+	return !p.Rehearse && (p.Force || phase == Following)
+}
 
 // promised says which of the primary's writes the standby has after the last cycle.
 func (p Promotion) promised() string {
@@ -57,54 +64,48 @@ func (p Promotion) ignores(s shardName) bool {
 	return slices.Contains(p.Ignore, s.argument())
 }
 
-// checkNotRecovering returns an error while the points of a replica may still change.
-func checkNotRecovering(standby observation, s shardName) error {
-	for peer := range standby.views {
-		if standby.shard(peer, s).Partial.Recovering {
-			return fmt.Errorf("peer %s is applying a snapshot", peer)
+// replicasToKeep returns those of the loaded replicas that have the same points, after a whole copy that has not reached all.
+// The last in its order has the old points or the new ones, and any other only if that one is lost.
+func replicasToKeep(replacing, loaded []peerID) []peerID {
+	for _, peer := range slices.Backward(replacing) {
+		if slices.Contains(loaded, peer) {
+			return []peerID{peer}
 		}
 	}
 	return nil
 }
 
-// checkCurrent returns an error if a promotion would drop a replica that may have newer points than those that stay.
-func (p Promotion) checkCurrent(copies replicas, rec record) error {
-	peer, has, known := copies.newest(rec)
-	noneLoaded := peer == 0
-	currentMayBeAway := !known && len(copies.absent) > 0
-	oneCycleBehind := known && has.Signature != rec.Is.Signature && has.Signature == rec.Was.Signature
-	losesAcknowledged := oneCycleBehind && !p.Force
-	if noneLoaded || currentMayBeAway || losesAcknowledged {
-		return errors.New("no replica that answers is current: bring the other peers back")
-	}
-	return nil
-}
+var (
+	errLacksDeletes = errors.New("its last whole copy may have brought deleted points back, which only the primary can tell")
+	errNoneCurrent  = errors.New("no replica that answers is current: bring the other peers back")
+)
 
-// releaseUpdate returns the update that turns a copy into an ordinary collection.
+// releaseUpdate returns the update that turns a copy into an ordinary collection. It makes the server recreate the optimizers
+// only if they are off, so it undoes no write.
 func releaseUpdate(copied details) object {
 	metadata := withoutMarks(copied.Config)
 	if copied.Name == marks.TokenCollection {
 		metadata[marks.Adopt] = true
 	}
 	mark, _ := marks.FollowedOf(copied.Config)
-	return collectionconfig.WithMetadata(collectionconfig.ThreadsUpdate(mark.Threads), metadata)
+	update := object{}
+	if collectionconfig.OptimizersOff(copied.Config) {
+		update = collectionconfig.ThreadsUpdate(mark.Threads)
+	}
+	return collectionconfig.WithMetadata(collectionconfig.WithLimits(update, mark.Limits), metadata)
 }
 
 // losses says what a promotion from a recovery point may lose.
-func losses(p RecoveryPoint, now time.Time) string {
-	since := func(t time.Time) string { return fmt.Sprintf("since %s (%s ago)", t.Format(time.RFC3339), age(t, now)) }
-	switch {
-	case p.Writes.IsZero():
-		return "a shard has no copy of a known time, so any of its points may be missing"
-	case p.Deletes.IsZero():
-		return "writes " + since(p.Writes) + " may be lost, and deletes since the primary began to optimize"
+func losses(point, now time.Time) string {
+	if point.IsZero() {
+		return "a shard has no copy of a known time, so any of its points may be missing, or deleted on the primary"
 	}
-	return "writes " + since(p.Writes) + " may be lost, and deletes " + since(p.Deletes)
+	return fmt.Sprintf("writes and deletes since %s (%s ago) may be lost", point.Format(time.RFC3339), age(point, now))
 }
 
 // uncopiedNotes returns a sentence for each collection that was not being copied when a promotion began in a phase,
 // or that lacks settings.
-func uncopiedNotes(before Status, phase Phase, promoted map[string]RecoveryPoint) []string {
+func uncopiedNotes(before Status, phase Phase, promoted map[string]time.Time) []string {
 	var notes []string
 	for _, c := range before.Collections {
 		_, isPromoted := promoted[c.Name]

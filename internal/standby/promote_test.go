@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -13,7 +14,7 @@ import (
 )
 
 // promotes matches the changes with which a promotion becomes irreversible.
-const promotes = "Promoting|Promoted|max_optimization_threads|drop_replica"
+const promotes = "Promoting|Promoted|follow-v1\":null|drop_replica"
 
 func (s *scene) promote(p Promotion) error {
 	_, err := s.Promote(s.patiently(), p, s.say)
@@ -39,32 +40,38 @@ func TestPromotions(t *testing.T) {
 		s.closeGate()
 		require.NoError(s.t, s.promote(Promotion{}))
 		s.requirePromoted()
-		assert.Len(s.t, s.copied().Replica(12).IDs, 5)
+		s.requireCopied(2, 3, 4, 5)
 		assert.NotContains(s.t, s.said, "may be lost")
 	})
-	play(t, "a forced one makes the replicas equal, and drops the others", func(s *scene) {
+	play(t, "a planned one finds a point that only the standby lacks", func(s *scene) {
+		s.copied().Replica(12).IDs = []int{1, 2, 4}
+		s.closeGate()
+		_, err := s.Promote(s.t.Context(), Promotion{}, s.say)
+		require.NoError(s.t, err)
+		s.requireCopied(1, 2, 3, 4)
+	})
+	play(t, "a forced one leaves the replicas and their optimizers alone", func(s *scene) {
 		s.from.Away[1] = true
 		s.to.Away[13] = true
-		s.copied().Replica(11).Content = clusterstub.Content{Version: 1}
+		s.copied().Replica(12).State = clusterapi.Dead
 		require.NoError(s.t, s.promote(Promotion{Force: true}))
 		s.requirePromoted()
-		assert.Len(s.t, s.copied().Replica(11).IDs, 4)
-		assert.Len(s.t, s.to.Changes(overwrites), 1)
-		assert.Len(s.t, s.to.Changes("drop_replica"), 1)
-		assert.Len(s.t, s.to.Changes(`drop_replica.*"peer_id":13`), 1)
-		assert.Contains(s.t, s.said, "may be lost")
+		s.requireNone(destroys + "|" + recreates)
+		assert.Contains(s.t, s.said, "writes and deletes since 2000-01-01T00:00:00Z")
 	})
-	play(t, "the replicas of a faulty copy are sent whole", func(s *scene) {
-		s.changeRecord(func(r *record) { r.Faulty = true })
-		require.NoError(s.t, s.promote(Promotion{Force: true}))
-		assert.Len(s.t, s.to.Changes(overwrites), 2)
-	})
-	play(t, "a Dead replica costs no replica of another shard", func(s *scene) {
+	play(t, "in the midst of a whole copy, one replica stays", func(s *scene) {
 		s.addShard()
-		s.copied().Shards[1].Replicas[12].State = clusterapi.Dead
+		s.changeRecord(func(r *record) { r.Replacing = []peerID{13, 11, 12} })
 		require.NoError(s.t, s.promote(Promotion{Force: true}))
-		assert.Len(s.t, s.to.Changes("drop_replica"), 1)
-		assert.Len(s.t, s.to.Changes(`drop_replica.*"shard_id":1`), 1)
+		assert.Len(s.t, s.to.Changes("drop_replica"), 2)
+		assert.Len(s.t, s.to.Changes(`drop_replica.*"peer_id":1[13]`), 2)
+	})
+	play(t, "the limits on writes return", func(s *scene) {
+		s.original().Config["strict_mode_config"] = map[string]any{"enabled": true, "upsert_max_batchsize": 2, "max_query_limit": 50}
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.to.Changes(`"max_query_limit":50,"upsert_max_batchsize":1125899906842623`), 1)
+		require.NoError(s.t, s.promote(Promotion{Force: true}))
+		assert.Len(s.t, s.to.Changes(`"strict_mode_config":\{"upsert_max_batchsize":2\}`), 1)
 	})
 	play(t, "an interrupted one needs no primary", func(s *scene) {
 		s.to.Metadata[phaseKey] = "Promoting"
@@ -80,27 +87,44 @@ func TestPromotions(t *testing.T) {
 		require.NoError(s.t, s.promote(Promotion{Force: true}))
 		s.requireNone("shepherd-tokens")
 	})
-	play(t, "an ignored shard stays as it is", func(s *scene) {
-		s.copied().Replica(11).Version = 1
-		s.copied().Replica(12).State = clusterapi.Dead
+	play(t, "an ignored shard without a replica stays as it is", func(s *scene) {
+		for _, replica := range s.copied().Shards[0].Replicas {
+			replica.State = clusterapi.Dead
+		}
 		require.NoError(s.t, s.promote(Promotion{Force: true, Ignore: []string{"c/0"}}))
 		s.requirePromoted()
 		s.requireNone(destroys)
+	})
+	play(t, "an ignored shard that may have deleted points still keeps only equal replicas", func(s *scene) {
+		s.changeRecord(func(r *record) { r.Replacing, r.LacksDeletes = []peerID{11, 12, 13}, true })
+		require.NoError(s.t, s.promote(Promotion{Force: true, Ignore: []string{"c/0"}}))
+		assert.Len(s.t, s.to.Changes("drop_replica"), 2)
+		assert.Contains(s.t, s.said, "no copy of a known time")
+	})
+	play(t, "a planned one does not trust the queue of a replica whose log it cannot read", func(s *scene) {
+		s.from.Version = "1.18.3"
+		s.catchUp()
+		time.Sleep(time.Minute)
+		s.original().Replica(1).IDs, s.original().Replica(2).IDs = []int{1, 2, 3}, []int{1, 2, 3}
+		s.closeGate()
+		require.NoError(s.t, s.promote(Promotion{}))
+		s.requireCopied(1, 2, 3)
 	})
 }
 
 func TestAPlannedPromotionWaits(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]refusal{
-		"for the gate":      {"the primary takes writes", func(s *scene) { s.from.Metadata[gateKey] = "false" }},
-		"for the primary":   {"use --force", func(s *scene) { s.from.Away[2] = true }},
-		"for the optimizer": {"is optimizing", func(s *scene) { s.original().Replica(1).Status = "yellow" }},
-		"for a halted copy": {"somebody has written", func(s *scene) { fill(s.copied(), 99) }},
-		"for every shard":   {unavailable, func(s *scene) { s.from.Fail("partial/create", 0) }},
-		"for the schema":    {unavailable, func(s *scene) { s.from.Fail("^GET /collections/c ", 0) }},
-		"for the aliases":   {unavailable, func(s *scene) { s.to.Fail("/aliases", 0) }},
+		"for the gate":       {"the primary takes writes", func(s *scene) { s.from.Metadata[gateKey] = "false" }},
+		"for the primary":    {"use --force", func(s *scene) { s.from.Away[2] = true }},
+		"for a queued write": {"has queued writes", func(s *scene) { s.original().Replica(1).Queued = 1 }},
+		"for a halted copy":  {"less than half", func(s *scene) { s.replace(9, 1) }},
+		"for every shard":    {unavailable, func(s *scene) { s.write(); s.from.Fail("/changes/ids", 0) }},
+		"for the schema":     {unavailable, func(s *scene) { s.from.Fail("^GET /collections/c ", 0) }},
+		"for the aliases":    {unavailable, func(s *scene) { s.from.Aliases["a"] = "c"; s.to.Fail("^POST .*/aliases", 0) }},
 		"for the last write": {"has changed", func(s *scene) {
-			s.from.On("partial/create", func() { s.original().Replica(1).Version++ })
+			s.write()
+			s.from.On("/changes/ends", func() { s.original().Replica(1).Version++ })
 		}},
 	} {
 		play(t, name, func(s *scene) {
@@ -115,28 +139,27 @@ func TestAPlannedPromotionWaits(t *testing.T) {
 
 func TestEvenAForcedPromotionRefuses(t *testing.T) {
 	t.Parallel()
-	behind := func(s *scene) { s.copied().Replica(11).Version = 1 }
+	replacing := func(s *scene) { s.changeRecord(func(r *record) { r.Replacing = []peerID{11, 12, 13} }) }
 	for name, c := range map[string]refusal{
-		"no standby":           {"follows no primary", func(s *scene) { delete(s.to.Metadata, phaseKey) }},
-		"promoted already":     {"follows no primary", func(s *scene) { s.to.Metadata[phaseKey] = "Promoted" }},
-		"a snapshot is coming": {"applying a snapshot", func(s *scene) { s.copied().Replica(12).Recovering = true }},
-		"nothing is loaded":    {"is current", func(s *scene) { fill(s.copied(), 0) }},
-		"the current is away":  {"is current", func(s *scene) { fill(s.copied(), 3); s.to.Away[13] = true }},
-		"unknown replicas":     {unavailable, func(s *scene) { s.to.Fail("^GET /collections/c/cluster", 0) }},
-		"unknown afterwards":   {unavailable, func(s *scene) { s.to.On("/manifest", func() { s.to.Fail("^GET /collections/c/cluster", 0) }) }},
-		"unobservable":         {unavailable, func(s *scene) { s.to.Fail("/telemetry", 0) }},
-		"unobservable later":   {unavailable, func(s *scene) { s.to.Fail("/telemetry", 3) }},
-		"unequal":              {"has not applied", func(s *scene) { behind(s); s.to.Fail(overwrites, 0) }},
-		"no phase is stored":   {unavailable, func(s *scene) { s.to.Fail("^PUT /cluster/metadata", 0) }},
-		"written meanwhile": {"replicas have changed", func(s *scene) {
-			s.to.On("^GET /collections/c/cluster", func() { s.copied().Replica(11).Version++ })
+		"no standby":                 {"follows no primary", func(s *scene) { delete(s.to.Metadata, phaseKey) }},
+		"promoted already":           {"follows no primary", func(s *scene) { s.to.Metadata[phaseKey] = "Promoted" }},
+		"deleted points may be back": {"--force --ignore c/0", func(s *scene) { s.changeRecord(func(r *record) { r.LacksDeletes = true }) }},
+		"no replica answers": {"no peer of the standby", func(s *scene) {
+			for _, replica := range s.copied().Shards[0].Replicas {
+				replica.State = clusterapi.Dead
+			}
 		}},
+		"unknown replicas":   {unavailable, func(s *scene) { s.to.Fail("^GET /collections/c/cluster", 0) }},
+		"unobservable":       {unavailable, func(s *scene) { s.to.Fail("/telemetry", 0) }},
+		"unobservable later": {unavailable, func(s *scene) { s.to.Fail("/telemetry", 3) }},
+		"no phase is stored": {unavailable, func(s *scene) { s.to.Fail("^PUT /cluster/metadata", 0) }},
 		"a transfer goes on": {unavailable, func(s *scene) {
 			s.copied().Shards[0].Transfers = []clusterapi.Transfer{{From: 11, To: 12}}
+			replacing(s)
 			s.to.Fail("abort_transfer", 0)
 		}},
 		"an old replica stays": {unavailable, func(s *scene) {
-			s.copied().Replica(12).State = clusterapi.Dead
+			replacing(s)
 			s.to.Fail("drop_replica", 0)
 		}},
 	} {

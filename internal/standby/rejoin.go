@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
@@ -43,7 +42,7 @@ func (r *rejoiner) plan(ctx context.Context, named []string, say func(string)) e
 	if err != nil {
 		return fmt.Errorf("observing the primary: %w", err)
 	}
-	if err := checkPair(standby, r.primary, r.Versions); err != nil {
+	if err := mayPair(standby, r.primary, r.Versions); err != nil {
 		return err
 	}
 	if err := requireFeature(ctx, standby, r.primary); err != nil {
@@ -70,17 +69,21 @@ func (r *rejoiner) discardPending(ctx context.Context) error {
 		if !standby.refusesWrites {
 			return errors.New("tend has not reported yet that the old proxy pods of this cluster have ended")
 		}
+		if err := copyTerm(ctx, standby, r.primary); err != nil {
+			return err
+		}
 		if err := r.setPhase(ctx, standby, Following); err != nil {
 			return err
 		}
 	}
 	for len(r.pending) > 0 {
 		name := r.pending[0]
+		// A request that fails may have had its effect.
+		r.forget(name)
 		if err := r.discard(ctx, standby, name); err != nil {
 			return err
 		}
 		r.Log.InfoContext(ctx, "discarding the standby's version of collection "+name, logfield.Collection(name))
-		r.board.forget(name)
 		r.pending = r.pending[1:]
 	}
 	return nil
@@ -91,11 +94,11 @@ func (r *rejoiner) discard(ctx context.Context, standby observation, name string
 	if !canBecomeCopy(name, standby, r.primary) {
 		return standby.Leader.DeleteCollection(ctx, name)
 	}
-	if err := mayStopOptimizers(name, standby); err != nil {
-		return err
+	mark := markFor(r.primary.config(name))
+	if earlier, found := marks.FollowedOf(standby.config(name)); found {
+		mark.Limits = earlier.Limits
 	}
 	metadata := withoutMarks(standby.config(name))
-	metadata[marks.Follow] = encode(markFor(r.primary.config(name)))
-	update := collectionconfig.WithMetadata(collectionconfig.ThreadsUpdate(0), metadata)
-	return standby.Leader.UpdateCollection(ctx, name, update)
+	metadata[marks.Follow] = encode(mark)
+	return standby.storeMetadata(ctx, name, metadata)
 }

@@ -80,19 +80,3 @@ func rejoinCollection(
 func canBecomeCopy(name string, standby, primary observation) bool {
 	return primary.has(name) && collectionconfig.SameShape(standby.config(name), primary.config(name))
 }
-
-// mayStopOptimizers returns an error while any replica may be optimizing. Stopping an optimizer undoes the updates
-// and deletes that came during its work (qdrant#10364).
-func mayStopOptimizers(name string, standby observation) error {
-	if len(standby.Peers) < standby.Size {
-		return fmt.Errorf("%d of %d peers answer", len(standby.Peers), standby.Size)
-	}
-	for _, s := range shardsOf(standby.collections[name]) {
-		for peer := range standby.Peers {
-			if standby.optimizing(peer, s) && !standby.staysYellow(peer, s) {
-				return fmt.Errorf("%s is optimizing", s)
-			}
-		}
-	}
-	return nil
-}

@@ -38,7 +38,7 @@ func TestWhatARejoinDiscards(t *testing.T) {
 		"another is named":   {func(s *scene) { s.formerPrimary(); s.to.Add("d") }, []string{"d"}, "^DELETE /collections/d "},
 		"revoked tokens":     {withRevokedTokens, nil, "^DELETE /collections/shepherd-tokens"},
 		"during a switch":    {func(s *scene) { s.closeGate() }, []string{"c"}, marked},
-		"without optimizers": {withoutOptimizers, []string{"c"}, marked},
+		"while it optimizes": {func(s *scene) { s.optimizing(s.copied(), "yellow") }, []string{"c"}, marked},
 	} {
 		play(t, name, func(s *scene) {
 			c.arrange(s)
@@ -52,6 +52,7 @@ func TestWhatARejoinDiscards(t *testing.T) {
 			}
 			assert.Len(s.t, s.to.Changes("/collections"), 1)
 			assert.Len(s.t, s.to.Changes(c.change), 1)
+			s.requireNone(recreates)
 		})
 	}
 }
@@ -61,11 +62,6 @@ func withRevokedTokens(s *scene) {
 	s.to.Add(marks.TokenCollection).Config.Child("params")["vectors"] = map[string]any{}
 }
 
-func withoutOptimizers(s *scene) {
-	s.copied().Config.Child("optimizer_config")["max_optimization_threads"] = 0
-	s.copied().Replica(12).Status = "yellow"
-}
-
 func TestARejoinRefuses(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]refusal{
@@ -73,8 +69,6 @@ func TestARejoinRefuses(t *testing.T) {
 		"the source follows":   {"the source is a standby", func(s *scene) { s.from.Metadata[phaseKey] = "Following" }},
 		"a wrong name":         {"has no collection c", func(s *scene) { delete(s.to.Collections, "c") }},
 		"it takes writes":      {"old proxy pods", func(s *scene) { s.to.Metadata[gateKey] = "false" }},
-		"a peer is away":       {"2 of 3 peers", func(s *scene) { s.to.Away[13] = true }},
-		"it is optimizing":     {"is optimizing", func(s *scene) { s.copied().Replica(12).Status = "yellow" }},
 		"no primary":           {"observing the primary", func(s *scene) { s.from.Fail("/telemetry", 0) }},
 		"no standby":           {"observing this cluster", func(s *scene) { s.to.Fail("/telemetry", 0) }},
 		"no standby later":     {unavailable, func(s *scene) { s.to.Fail("/telemetry", 3) }},

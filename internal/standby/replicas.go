@@ -1,70 +1,88 @@
 package standby
 
 import (
-	"maps"
+	"context"
+	"errors"
+	"net/http"
 	"slices"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // replicas are those of one shard of the standby.
 type replicas struct {
-	// manifests are of the Active replicas that answer. That of a replica which could not be loaded is empty.
-	manifests map[clusterapi.PeerID]clusterapi.Manifest
-	// absent are the Active replicas that do not answer, and inactive those in any other state.
-	absent, inactive []clusterapi.PeerID
-	transfers        []clusterapi.Transfer
+	// active are Active and answer, in order. unusable are the others, and absent those among them that are Active.
+	active, unusable, absent []peerID
+	transfers                []clusterapi.Transfer
 }
 
-// peers returns those with an Active replica that answers, in order.
-func (r replicas) peers() []clusterapi.PeerID { return slices.Sorted(maps.Keys(r.manifests)) }
+var errNoReplica = errors.New("no peer of the standby that answers has an Active replica: see shepherd status")
 
-func (r replicas) first() clusterapi.Manifest { return r.manifests[r.peers()[0]] }
-
-// has reports whether a peer's replica is loaded and has a signature.
-func (r replicas) has(peer clusterapi.PeerID, wanted string) bool {
-	return wanted != "" && marks.Signature(r.manifests[peer]) == wanted
+// are reports whether these peers have the active replicas, and nothing is transferred.
+func (r replicas) are(peers []peerID) bool {
+	return len(r.transfers) == 0 && slices.Equal(r.active, slices.Sorted(slices.Values(peers)))
 }
 
-// without returns the peers whose replicas have another signature, in order.
-func (r replicas) without(wanted string) []clusterapi.PeerID {
-	return slices.DeleteFunc(r.peers(), func(peer clusterapi.PeerID) bool { return r.has(peer, wanted) })
-}
-
-// loaded returns the peers that could load their replicas, in order.
-func (r replicas) loaded() []clusterapi.PeerID {
-	return slices.DeleteFunc(r.peers(), func(peer clusterapi.PeerID) bool { return len(r.manifests[peer]) == 0 })
-}
-
-func (r replicas) equal(other replicas) bool {
-	sameSignature := func(a, b clusterapi.Manifest) bool { return marks.Signature(a) == marks.Signature(b) }
-	return len(r.transfers) == len(other.transfers) && maps.EqualFunc(r.manifests, other.manifests, sameSignature)
-}
-
-// newest returns the replica with the latest points, or 0 if none is loaded. known is false if the record explains no
-// replica.
-func (r replicas) newest(rec record) (peer clusterapi.PeerID, has revision, known bool) {
-	return rec.Newest(r.manifests)
-}
-
-// written reports whether somebody else has written to the shard. A write reaches all Active replicas, so one that is
-// away or not loaded may still have what the record says.
-func (r replicas) written(rec record) bool {
-	_, _, known := r.newest(rec)
-	allSeen := len(r.absent) == 0 && len(r.loaded()) == len(r.manifests)
-	return !known && allSeen
-}
-
-// behind returns the peers whose replicas are to be overwritten with the newest one.
-func (r replicas) behind(rec record) []clusterapi.PeerID {
-	newest, has, _ := r.newest(rec)
-	if newest == 0 {
-		return nil
+// replicasByLeader reads the replicas of a shard of the standby. Unlike active, it goes by the leader's view alone, and
+// by its view of now: a snapshot has to reach every replica that the consensus calls Active.
+func (o observation) replicasByLeader(ctx context.Context, s shardName) (r replicas, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	view, err := o.Leader.CollectionCluster(ctx, s.collection)
+	if err != nil {
+		return r, err
 	}
-	// The replicas of a faulty copy may differ although their signatures are equal.
-	if rec.Faulty {
-		return slices.DeleteFunc(r.peers(), func(peer clusterapi.PeerID) bool { return peer == newest })
+	r.transfers = slices.DeleteFunc(view.Transfers, func(t clusterapi.Transfer) bool { return t.Shard != s.id })
+	for _, replica := range view.Replicas {
+		switch {
+		case replica.Shard != s.id:
+		case replica.State != clusterapi.Active:
+			r.unusable = append(r.unusable, replica.Peer)
+		case o.Peers[replica.Peer] == nil:
+			r.unusable, r.absent = append(r.unusable, replica.Peer), append(r.absent, replica.Peer)
+		default:
+			r.active = append(r.active, replica.Peer)
+		}
 	}
-	return r.without(has.Signature)
+	if len(r.active) == 0 {
+		return r, errNoReplica
+	}
+	return r, nil
+}
+
+func (o observation) dropReplicas(ctx context.Context, s shardName, peers []peerID) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	for _, peer := range peers {
+		if err := o.Leader.DropReplica(ctx, s.collection, s.id, peer); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newestPartial is marks.PartialRecord.Newest for some replicas, with one recovery point for writes and deletes.
+func (o observation) newestPartial(
+	ctx context.Context, s shardName, r record, peers []peerID,
+) (newest []peerID, writes time.Time, known bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	manifests := map[peerID]clusterapi.Manifest{}
+	for _, peer := range peers {
+		manifest, err := o.Peers[peer].Manifest(ctx, s.collection, s.id)
+		// A replica that was killed while it applied a snapshot comes back Active but not loaded, and answers 500.
+		if err != nil && !clusterapi.HasStatus(err, http.StatusInternalServerError) {
+			return nil, time.Time{}, false, err
+		}
+		manifests[peer] = manifest
+	}
+	newest, has, known := r.Newest(manifests)
+	return newest, has.Deletes, known, nil
+}
+
+// partialRecoveryPoint is zero if it cannot be told.
+func (o observation) partialRecoveryPoint(ctx context.Context, s shardName, r record) time.Time {
+	_, writes, _, _ := o.newestPartial(ctx, s, r, o.active(s))
+	return writes
 }

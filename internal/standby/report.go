@@ -28,7 +28,7 @@ func readReport(ctx context.Context, peer *clusterapi.Client) (Report, error) {
 	return r, nil
 }
 
-// publish writes only a change, because each entry of the consensus makes the next cycle larger.
+// publish writes only a change, because each entry of the consensus makes the follower read the telemetry.
 func (r Report) publish(ctx context.Context, peer *clusterapi.Client) error {
 	published, err := peer.Metadata(ctx, reportKey)
 	if err != nil {

@@ -1,124 +1,109 @@
 package standby
 
 import (
-	"archive/tar"
-	"bytes"
-	"io"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/clusterstub"
 )
 
-func TestThePlanForAShard(t *testing.T) {
+func TestTheStepForAShard(t *testing.T) {
 	t.Parallel()
-	earlier, now := time.Unix(100, 0), time.Unix(200, 0)
-	type outcome struct {
-		streams, incremental bool
-		deletes              time.Time
-	}
-	incremental, whole := outcome{streams: true, incremental: true, deletes: now}, outcome{streams: true, deletes: now}
+	at := func(index uint64) position { return position{Index: index} }
+	away := func(f *shardFacts) { delete(f.ends, 1) }
+	unknown := func(f *shardFacts) { away(f); delete(f.record.Logs, 2) }
+	moved := func(f *shardFacts) { unknown(f); delete(f.states, 1) }
+	whole, waits := step{kind: copiesWhole}, step{}
 	for name, c := range map[string]struct {
 		change func(*shardFacts)
-		want   outcome
+		want   step
 	}{
-		"nothing new":         {func(*shardFacts) {}, outcome{incremental: true, deletes: now}},
-		"a write":             {func(f *shardFacts) { f.source.manifest = segments(8) }, incremental},
-		"a queued write":      {func(f *shardFacts) { f.source.queued = true }, incremental},
-		"before a promotion":  {func(f *shardFacts) { f.final = true }, incremental},
-		"another source":      {func(f *shardFacts) { f.source.peer = 2 }, whole},
-		"another commit":      {func(f *shardFacts) { f.source.commit++ }, whole},
-		"a restored source":   {func(f *shardFacts) { f.source.manifest = segments(6) }, whole},
-		"a replica is behind": {func(f *shardFacts) { f.copies = holding(segments(7), segments(6)) }, whole},
-		"an altered schema":   {func(f *shardFacts) { f.record.Altered = true }, whole},
-		"a faulty copy":       {func(f *shardFacts) { f.record.Faulty = true }, whole},
-		"after a rejoin":      {func(f *shardFacts) { f.record = record{} }, whole},
-		"optimizing":          {func(f *shardFacts) { f.source.optimizing = true }, outcome{incremental: true, deletes: earlier}},
-		"another optimizing":  {func(f *shardFacts) { f.source.optimizing, f.source.peer = true, 2 }, outcome{streams: true}},
+		"it continues":            {func(*shardFacts) {}, step{follows, 1}},
+		"its replica is away":     {away, step{follows, 2}},
+		"no other is known":       {unknown, whole},
+		"and the copy is large":   {func(f *shardFacts) { unknown(f); f.patient = true }, waits},
+		"and it will not return":  {func(f *shardFacts) { moved(f); f.patient = true }, whole},
+		"the only one has moved":  {func(f *shardFacts) { moved(f); f.justSent = true }, step{followsReceiver, 2}},
+		"the sender stays":        {func(f *shardFacts) { unknown(f); f.justSent = true }, whole},
+		"no replica is Active":    {func(f *shardFacts) { f.ends = nil }, waits},
+		"never copied":            {func(f *shardFacts) { f.record = record{} }, whole},
+		"half replaced":           {func(f *shardFacts) { f.record.Replacing = []peerID{11} }, whole},
+		"it lacks deletes":        {func(f *shardFacts) { f.record.LacksDeletes = true }, step{follows, 1}},
+		"and they are hidden":     {func(f *shardFacts) { f.record.LacksDeletes, f.showsDeletes = true, false }, whole},
+		"turbo4 has changed":      {func(f *shardFacts) { f.followable = false }, whole},
+		"turbo4 is idle":          {func(f *shardFacts) { f.followable, f.ends[1] = false, at(5) }, step{unchanged, 1}},
+		"turbo4 is idle on other": {func(f *shardFacts) { away(f); f.followable, f.ends[2] = false, at(3) }, step{unchanged, 2}},
+		"turbo4 lacks deletes":    {func(f *shardFacts) { f.followable, f.record.LacksDeletes = false, true }, step{cleans, 1}},
 	} {
-		is := revision{Signature: marks.Signature(segments(7)), RecoveryPoint: RecoveryPoint{Writes: earlier, Deletes: earlier}}
 		facts := shardFacts{
-			record: record{Source: 1, Commit: 5, Is: is}, copies: holding(segments(7), segments(7)),
-			source: source{peer: 1, commit: 5, manifest: segments(7), at: now},
+			record: record{Version: marks.RecordVersion, Peer: 1, Logs: ends{1: at(5), 2: at(3)}},
+			ends:   ends{1: at(9), 2: at(9)}, states: map[peerID]clusterapi.ReplicaState{1: clusterapi.Active, 2: clusterapi.Active},
+			followable: true, showsDeletes: true,
 		}
 		c.change(&facts)
-		plan := planShard(facts)
-		assert.Equal(t, c.want, outcome{plan.stream, plan.incremental, plan.next.Is.Deletes}, name)
+		got, err := planShard(facts)
+		assert.Equal(t, c.want, got, name)
+		assert.Equal(t, c.want == waits, err != nil, name)
+	}
+}
+
+func TestHowMuchOfALogIsApplied(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		version uint64
+		queue   clusterapi.UpdateQueue
+		want    applied
+	}{
+		"all":                    {0, clusterapi.UpdateQueue{Applied: new(uint64(9))}, applied{until: 10}},
+		"the last has failed":    {8, clusterapi.UpdateQueue{Applied: new(uint64(8))}, applied{until: 9, lastInDoubt: true}},
+		"after a restart":        {3, clusterapi.UpdateQueue{}, applied{until: 9, lastInDoubt: true}},
+		"some are queued":        {3, clusterapi.UpdateQueue{Length: 4, Applied: new(uint64(4))}, applied{until: 5}},
+		"queued after a restart": {3, clusterapi.UpdateQueue{Length: 4}, applied{until: 4}},
+		"the first is queued":    {0, clusterapi.UpdateQueue{Length: 9, Applied: new(uint64(0))}, applied{}},
+	} {
+		assert.Equal(t, c.want, appliedByQueue(position{Index: 10}, c.version, c.queue), name)
 	}
 }
 
 func TestWhenTheStandbyMayHaveTheLastCopy(t *testing.T) {
 	t.Parallel()
-	unrelated := clusterapi.Manifest{"other": {ID: "other", Version: 99}}
-	nothing := func(*shardFacts) {}
 	for name, c := range map[string]struct {
-		change func(*shardFacts)
-		sent   clusterapi.Manifest
-		want   bool
+		record
+		want bool
 	}{
-		"the history continues":     {nothing, segments(8), false},
-		"a version has gone back":   {nothing, segments(6), true},
-		"no segment in common":      {nothing, unrelated, true},
-		"another commit":            {func(f *shardFacts) { f.source.commit++ }, segments(99), true},
-		"another commit, no change": {func(f *shardFacts) { f.source.commit++ }, segments(7), false},
-		"another source":            {func(f *shardFacts) { f.source.peer++ }, segments(99), true},
-		"after a rejoin":            {func(f *shardFacts) { f.record = record{} }, unrelated, false},
-		"no copy is loaded":         {func(f *shardFacts) { f.copies = holding(nil) }, unrelated, false},
+		"it was copied":             {record{Copied: time.Unix(1, 0)}, true},
+		"by an earlier release":     {record{PartialRecord: marks.PartialRecord{Source: 1}}, true},
+		"after a rejoin":            {record{}, false},
+		"its first copy is not all": {record{Replacing: []peerID{1}}, false},
 	} {
-		facts := shardFacts{
-			record: record{Source: 1, Commit: 5, Is: revision{Signature: marks.Signature(segments(7))}},
-			copies: holding(segments(7)), source: source{peer: 1, commit: 5, manifest: segments(7)},
-		}
-		c.change(&facts)
-		assert.Equal(t, c.want, facts.mayBeLastCopy("c", c.sent), name)
-		assert.False(t, facts.mayBeLastCopy(marks.TokenCollection, c.sent), "%s: revocations must arrive", name)
+		assert.Equal(t, c.want, mayBeLastCopy("c", c.record), name)
+		assert.False(t, mayBeLastCopy(marks.TokenCollection, c.record), "%s: revocations must arrive", name)
 	}
 }
 
-func TestWhetherTheReplicasAreCurrentEnoughToPromote(t *testing.T) {
+func TestTheProgressIsNeverLaterThanAShard(t *testing.T) {
 	t.Parallel()
-	rec := record{Is: revision{Signature: marks.Signature(segments(7))}, Was: revision{Signature: marks.Signature(segments(6))}}
-	withOneAway := func(r replicas) replicas {
-		r.absent = []clusterapi.PeerID{9}
-		return r
+	points := map[shardName]time.Time{{"c", 0}: time.Unix(100, 0), {"c", 1}: time.Unix(98, 0), {"d", 0}: time.Unix(50, 0), {"e", 0}: {}}
+	progress := marks.ProgressOf(encode(progressOf(points)))
+	for s, want := range map[shardName]int64{{"c", 0}: 98, {"c", 1}: 98, {"d", 0}: 50, {"e", 0}: 10} {
+		stored := record{Version: marks.RecordVersion, Writes: time.Unix(10, 0)}
+		assert.Equal(t, want, progress.RecoveryPoint(s.collection, s.id, stored).Unix(), s)
 	}
-	for name, c := range map[string]struct {
-		copies          replicas
-		planned, forced bool
-	}{
-		"current":                  {holding(segments(6), segments(7)), true, true},
-		"current, and one is away": {withOneAway(holding(segments(7))), true, true},
-		"one cycle behind":         {holding(segments(6)), false, true},
-		"written":                  {holding(segments(9)), true, true},
-		"unknown, and one is away": {withOneAway(holding(segments(5))), false, false},
-		"not loaded":               {holding(nil), false, false},
-	} {
-		assert.Equal(t, c.planned, Promotion{}.checkCurrent(c.copies, rec) == nil, name)
-		assert.Equal(t, c.forced, Promotion{Force: true}.checkCurrent(c.copies, rec) == nil, name)
-	}
-	rec.Was = rec.Is
-	assert.NoError(t, Promotion{}.checkCurrent(holding(segments(7)), rec), "the last copy has changed nothing")
 }
 
-func TestBaselines(t *testing.T) {
+func TestEndsAreThinnedAndKeepTheirFirstTime(t *testing.T) {
 	t.Parallel()
-	files := func(m clusterapi.Manifest) string { return encode(m["s"].Files) }
-	copies := holding(segments(5), segments(7))
-	assert.JSONEq(t, `{"id_tracker.mappings": 5}`, files(baselineFor(copies, false, false)))
-	assert.JSONEq(t, `{}`, files(baselineFor(holding(segments(5), nil), false, false)))
-	assert.Empty(t, baselineFor(copies, false, true), "a faulty copy")
-	assert.JSONEq(t, `{"id_tracker.mappings": 9223372036854775807, "id_tracker.deleted": null,
-		"payload": 9223372036854775807, "payload_index/a": 9223372036854775807}`, files(baselineFor(copies, true, false)))
-
-	appendable := holding(clusterapi.Manifest{"s": {Version: 3, Files: map[string]*uint64{"payload": new(uint64(3))}}, "new": {}})
-	assert.Empty(t, baselineFor(appendable, false, false))
-	assert.JSONEq(t, `{"payload": 3}`, files(baselineFor(appendable, true, false)))
-	assert.NotContains(t, baselineFor(appendable, true, false), "new")
+	var history []seenEnd
+	for second := range int64(3600) {
+		history = withEnd(history, seenEnd{position{Index: uint64(min(second, 3000))}, time.Unix(second, 0)})
+	}
+	assert.Equal(t, seenEnd{position{Index: 3000}, time.Unix(3000, 0)}, history[len(history)-1])
+	assert.Len(t, history, mostEnds)
+	assert.Less(t, history[0].Index, uint64(3000-400))
 }
 
 func TestWhetherShardsStillFitTheirCopy(t *testing.T) {
@@ -137,20 +122,9 @@ func TestWhetherShardsStillFitTheirCopy(t *testing.T) {
 		"created again":  {func(d *details) { d.Config["uuid"] = "second" }, false},
 		"resharding":     {func(d *details) { d.Resharding = []object{{}} }, false},
 		"more shards":    {func(d *details) { d.Config.Child("params")["shard_number"] = 2 }, false},
+		"hidden points":  {func(d *details) { d.Config.Child("optimizer_config")["prevent_unoptimized"] = true }, false},
 		"another vector": {func(d *details) { d.Config.Child("params")["sparse_vectors"] = map[string]any{"s": nil} }, false},
 	} {
 		assert.Equal(t, c.fits, compatible(describe(func(*details) {}), describe(c.change)), name)
 	}
-}
-
-func TestASnapshotNeedsManifests(t *testing.T) {
-	t.Parallel()
-	var snapshot bytes.Buffer
-	entries := tar.NewWriter(&snapshot)
-	for _, name := range []string{"segments/s", "wal/log", "shard_config.json"} {
-		require.NoError(t, entries.WriteHeader(&tar.Header{Name: name}))
-	}
-	require.NoError(t, entries.Close())
-	_, err := copySnapshot(io.Discard, &snapshot)
-	assert.ErrorContains(t, err, "no segment manifests")
 }

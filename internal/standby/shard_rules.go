@@ -3,14 +3,16 @@ package standby
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// This file decides whether a shard of the standby is overwritten, from which replica, and what its next record is.
+// This file decides whether a shard follows a log or is copied whole, and from which replica.
 
 // haltError stops the copying of a collection until an operator acts.
 type haltError struct{ error }
@@ -22,133 +24,184 @@ func halt(why string) error {
 	return haltError{errors.New(why + byRejoin + "discards the standby's version")}
 }
 
+func haltOf(r record) error {
+	if r.Halt == "" {
+		return nil
+	}
+	return halt(r.Halt)
+}
+
 func halted(err error) bool {
 	_, is := errors.AsType[haltError](err)
 	return is
 }
 
-// chooseSource returns the peer of the primary to copy a shard from. It waits for the last source while it is patient,
-// because another replica has other segments, and costs a full copy.
-func chooseSource(
-	primary observation, s shardName, last clusterapi.PeerID, missingFor, patience time.Duration,
-) (clusterapi.PeerID, error) {
-	active := primary.active(s)
-	if slices.Contains(active, last) {
-		return last, nil
+// whyWhole says why the shards of a collection can never follow a log, or returns "".
+func whyWhole(onPrimary object, distrust error, hidden bool) string {
+	switch {
+	case distrust != nil:
+		return distrust.Error()
+	case hidden:
+		return "prevent_unoptimized hides its new points"
+	case collectionconfig.Requantizes(onPrimary):
+		return "the standby would quantize its turbo4 vectors a second time"
 	}
-	if len(active) == 0 {
-		return 0, errors.New("the primary has no Active replica")
-	}
-	_, mayReturn := primary.shard(active[0], s).States[last]
-	if mayReturn && missingFor < patience {
-		return 0, fmt.Errorf("waiting up to %s for the replica on the primary's peer %s", patience, last)
-	}
-	return active[int(s.id)%len(active)], nil
+	return ""
 }
 
-// source is the replica of the primary from which a shard is copied.
-type source struct {
-	peer     clusterapi.PeerID
-	manifest clusterapi.Manifest
-	// commit is the primary's raft commit, and at the time of its observation.
-	commit uint64
-	at     time.Time
-	// optimizing is true if a snapshot may lack deletes, and queued if the manifest may lack writes.
-	optimizing, queued bool
-	// hidesPoints is true if reads leave out points that wait for their index.
-	hidesPoints bool
+// stillHides reports whether a shard may hide points, given the statuses of its Active replicas. Without the setting, a
+// segment goes on hiding them until it is optimized.
+func stillHides(onPrimary object, hidden bool, statuses []string) bool {
+	allGreen := len(statuses) > 0 && !slices.ContainsFunc(statuses, func(status string) bool { return status != "green" })
+	return collectionconfig.HidesUnindexed(onPrimary) || hidden && !allGreen
 }
 
-// shardFacts are all that the plan for a shard depends on.
+// shardFacts are all that the step for a shard depends on.
 type shardFacts struct {
+	id     clusterapi.ShardID
 	record record
-	copies replicas
-	source source
-	// final is true in the cycle before a planned promotion.
-	final bool
+	// ends are those of the primary's Active replicas, and states has all its replicas.
+	ends   ends
+	states map[peerID]clusterapi.ReplicaState
+	// showsDeletes is true if a point that the source does not show is known to be deleted.
+	followable, showsDeletes bool
+	// mayHaveChanged is true if equal ends do not prove that the shard is unchanged.
+	mayHaveChanged bool
+	// justSent is true if the followed replica was the only one, and was being transferred, a moment ago.
+	justSent bool
+	// patient is true while a whole copy would cost more than to wait for a replica that is away.
+	patient bool
 }
 
-// shardPlan says what a cycle does to a shard.
-type shardPlan struct {
-	next record
-	// stream is false if the standby is known to have everything.
-	stream bool
-	// incremental is true if the snapshot may leave out all that the standby has copied before.
-	incremental bool
+type stepKind int
+
+const (
+	// follows copies the points that the log of a peer names.
+	follows stepKind = iota
+	// followsReceiver is follows from the beginning of the log of a peer that has received the shard.
+	followsReceiver
+	// unchanged finds that the copy of a shard that cannot follow is current.
+	unchanged
+	// cleans removes the points that such a copy has brought back.
+	cleans
+	copiesWhole
+)
+
+// step says what a cycle does to a shard. A whole copy chooses its peer later.
+type step struct {
+	kind stepKind
+	peer peerID
 }
 
-func planShard(f shardFacts) shardPlan {
-	plan := shardPlan{next: f.nextRecord(), incremental: continues(f.record, f.copies, f.source)}
-	changed := plan.next.Is.Signature != f.record.Is.Signature
-	// A stream waits for the writes that are queued or running, and a manifest does not.
-	mayLackWrites := f.final || f.source.queued
-	plan.stream = !plan.incremental || changed || mayLackWrites
-	return plan
-}
-
-// mayBeLastCopy reports whether a snapshot may be of a replica that has replaced the one that was copied. If it lacks
-// points then, the primary may have lost them rather than deleted them. Higher versions do not refute that, because
-// they count the requests since the replacement.
-func (f shardFacts) mayBeLastCopy(collection string, sent clusterapi.Manifest) bool {
-	newest, has, _ := f.copies.newest(f.record)
-	hasCopy := f.record.Source != 0 && newest != 0
-	// The primary's tend records lost ids of tokens again, and revoked ones must not stay on the standby.
-	if !hasCopy || collection == marks.TokenCollection || has.Signature == marks.Signature(sent) {
-		return false
+func planShard(f shardFacts) (step, error) {
+	r := f.record
+	if len(f.ends) == 0 {
+		return step{}, errors.New("the primary has no Active replica whose sidecar can read its write-ahead log")
 	}
-	from := f.source
-	from.manifest = sent
-	return !continues(f.record, f.copies, from) || !sharesSegment(f.copies.manifests[newest], sent)
+	if r.Version < marks.RecordVersion || r.Replacing != nil || r.LacksDeletes && !f.showsDeletes {
+		return step{kind: copiesWhole}, nil
+	}
+	known := slices.DeleteFunc(inTurn(f.ends, f.id, r.Peer), func(peer peerID) bool { _, is := r.Logs[peer]; return !is })
+	_, stays := f.states[r.Peer]
+	switch {
+	case len(known) > 0:
+		return f.stepWith(known), nil
+	case f.justSent && f.followable && !stays:
+		return step{followsReceiver, inTurn(f.ends, f.id, 0)[0]}, nil
+	case f.patient && f.mayReturn():
+		return step{}, fmt.Errorf("waiting for the replica on the primary's peer %s, because another one costs a whole copy", r.Peer)
+	}
+	return step{kind: copiesWhole}, nil
 }
 
-// lacksMost reports whether less than half of the sampled ids are among some points.
-func lacksMost(sample []clusterapi.PointID, points []clusterapi.Point) bool {
-	present := map[clusterapi.PointID]bool{}
-	for _, point := range points {
-		present[point.ID] = true
+// stepWith takes the Active replicas in whose logs the record has a position, the preferred one first.
+func (f shardFacts) stepWith(known []peerID) step {
+	same := slices.IndexFunc(known, func(peer peerID) bool { return f.ends[peer] == f.record.Logs[peer] })
+	switch {
+	case f.followable:
+		return step{follows, known[0]}
+	case f.record.LacksDeletes:
+		return step{cleans, known[0]}
+	case same >= 0 && !f.record.Transferred && !f.mayHaveChanged:
+		return step{unchanged, known[same]}
 	}
-	kept := 0
-	for _, id := range sample {
-		if present[id] {
-			kept++
+	return step{kind: copiesWhole}
+}
+
+// mayReturn reports whether the primary still has a replica whose log could be followed.
+func (f shardFacts) mayReturn() bool {
+	for peer := range f.record.Logs {
+		if _, has := f.states[peer]; has {
+			return true
 		}
 	}
-	return 2*kept < len(sample)
+	return false
 }
 
-// refreshCycles is after how many intervals the record of an unchanged shard gets its present times.
-const refreshCycles = 5
-
-// outdated reports whether a stored revision is to get the times of a cycle that has found no change. A backup reads
-// them there, and would take an idle shard for one that is no longer copied.
-func outdated(stored, confirmed revision, interval time.Duration) bool {
-	old := confirmed.Writes.Sub(stored.Writes) > refreshCycles*interval
-	deletesCaughtUp := stored.LacksDeletes() && !confirmed.LacksDeletes()
-	return old || deletesCaughtUp
+// inTurn orders the replicas of a shard: a preferred one first, and the others so that the shards spread over the peers.
+func inTurn(replicas ends, id clusterapi.ShardID, preferred peerID) []peerID {
+	peers := slices.Sorted(maps.Keys(replicas))
+	first := slices.Index(peers, preferred)
+	if first < 0 {
+		first = int(id) % max(1, len(peers))
+	}
+	return slices.Concat(peers[first:], peers[:first])
 }
 
-// nextRecord returns the record that holds once the source is copied.
-func (f shardFacts) nextRecord() record {
-	_, was, _ := f.copies.newest(f.record)
-	point := RecoveryPoint{Writes: f.source.at, Deletes: f.deletesCopiedUntil(was)}
-	return record{
-		Source: f.source.peer,
-		Commit: f.source.commit,
-		Is:     revision{Signature: marks.Signature(f.source.manifest), RecoveryPoint: point, Received: was.Received},
-		Was:    was,
-		Faulty: f.record.Faulty,
-	}
+// applied says how much of its log a replica shows.
+type applied struct {
+	// until is the index before which all entries are applied, once a scroll has waited for the running one.
+	until uint64
+	// lastInDoubt is true if the one entry after them has left the queue. It has failed, or was applied before a restart, or
+	// is about to be applied.
+	lastInDoubt bool
 }
 
-// deletesCopiedUntil returns the time before which the next copy has all deletes. The snapshot of a replica that is
-// optimizing lacks the deletes since its optimization began.
-func (f shardFacts) deletesCopiedUntil(was revision) time.Time {
-	if !f.source.optimizing {
-		return f.source.at
+// appliedByQueue judges by the version of the segments, and the queue.
+func appliedByQueue(end position, version uint64, queue clusterapi.UpdateQueue) applied {
+	switch {
+	case queue.HasApplied(end.Index):
+		return applied{until: end.Index}
+	case queue.Length == 0:
+		return applied{until: end.Index - 1, lastInDoubt: true}
 	}
-	if f.source.peer != f.record.Source {
-		// The optimization of another replica may have begun before the last copy, so no time is known.
-		return time.Time{}
+	if queue.Applied != nil {
+		version = max(version, *queue.Applied)
 	}
-	return was.Deletes
+	if version == 0 { // that is also the number of a replica without writes
+		return applied{}
+	}
+	return applied{until: min(end.Index, version+1)}
+}
+
+// lacksMost reports whether less than half of the sampled points are there.
+func lacksMost(sampled, found int) bool { return 2*found < sampled }
+
+// mayBeLastCopy reports whether the standby has a copy that the primary may have lost. The primary's tend records lost ids of
+// tokens again, and revoked ones must not stay on the standby.
+func mayBeLastCopy(collection string, r record) bool {
+	return (!r.Copied.IsZero() || r.IsPartial()) && collection != marks.TokenCollection
+}
+
+// leastSuspicious is from how many points on a difference in most of them is not put down to single writes.
+const leastSuspicious = 20
+
+// needsWholeCopy reports whether a copy that differs in some of so many points is too wrong to be mended one by one. One of
+// the clusters may have lost the shard.
+func needsWholeCopy(differing, among int) bool {
+	return differing >= leastSuspicious && lacksMost(among, among-differing)
+}
+
+// goal is the end that a log had at some time while its replica was Active.
+type goal struct {
+	index uint64
+	at    time.Time
+}
+
+// reached returns the time of the last goal up to an index, which is zero if there is none, and the later goals.
+func reached(goals []goal, index uint64) (at time.Time, later []goal) {
+	for len(goals) > 0 && goals[0].index <= index {
+		at, goals = goals[0].at, goals[1:]
+	}
+	return at, goals
 }

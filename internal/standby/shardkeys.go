@@ -6,7 +6,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 // shardKey is a shard key, as JSON, with the ids of its shards from first to before end.
@@ -60,18 +59,6 @@ func keySteps(have, want []shardKey) []keyStep {
 		next = k.end
 	}
 	return steps
-}
-
-// mayChangeKeys returns a halt if a step deletes a halted shard, which may be the last copy of its points.
-func mayChangeKeys(onStandby details, steps []keyStep) error {
-	for _, step := range steps {
-		for id := step.first; id < step.end; id++ {
-			if why := marks.RecordOf(onStandby.Config, id).Halt; why != "" && step.deletes {
-				return fmt.Errorf("%s: %w", shardName{onStandby.Name, id}, halt(why))
-			}
-		}
-	}
-	return nil
 }
 
 // creationSteps create a key, while the next free id is a lower one. Each placeholder is deleted as soon as a key with

@@ -22,13 +22,18 @@ type Status struct {
 // CollectionStatus has the recovery point of a collection's oldest shard.
 type CollectionStatus struct {
 	Name string `json:"name"`
-	RecoveryPoint
+	// The copy has every change that the primary acknowledged before Writes, by the follower's clock. It is zero if that is
+	// unknown. Deletes is the same time.
+	Writes  time.Time `json:"writes,omitzero"`
+	Deletes time.Time `json:"deletes,omitzero"`
 	// Bytes were received in the last cycle.
 	Bytes   int64  `json:"bytes"`
 	Problem string `json:"problem,omitempty"`
 	Halted  bool   `json:"halted"`
 	// Dropped names the settings of the primary that the copy lacks.
 	Dropped string `json:"dropped,omitempty"`
+	// Notes say what makes the copy costly.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // droppedNotes returns a sentence for each copy that lacks settings.
@@ -49,16 +54,13 @@ func age(t, now time.Time) string {
 	return now.Sub(t).Round(time.Second).String()
 }
 
-// largeCycle is the size from which on a cycle has probably sent a whole segment.
-const largeCycle = 256 << 20
-
 // Text returns the status for people.
 func (s Status) Text() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "Phase: %s\n\n", cmp.Or(s.Phase, "not following"))
 	notes := slices.Concat([]string{s.Problem}, s.Warnings, s.droppedNotes())
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "COLLECTION\tSTATE\tAGE OF WRITES\tAGE OF DELETES\tLAST CYCLE")
+	_, _ = fmt.Fprintln(table, "COLLECTION\tSTATE\tAGE\tLAST CYCLE")
 	for _, c := range s.Collections {
 		state := "following"
 		switch {
@@ -68,13 +70,14 @@ func (s Status) Text() string {
 			state = "waiting"
 		case c.Writes.IsZero():
 			state = "first copy"
-		case c.Bytes > largeCycle:
-			notes = append(notes, c.Name+": if every cycle is this large, raise default_segment_number on the primary (docs/reference/standby.md)")
 		}
 		if c.Problem != "" {
 			notes = append(notes, c.Name+": "+c.Problem)
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%.1f MiB\n", c.Name, state, age(c.Writes, s.Time), age(c.Deletes, s.Time), float64(c.Bytes)/(1<<20))
+		for _, note := range c.Notes {
+			notes = append(notes, c.Name+": "+note)
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%.1f MiB\n", c.Name, state, age(c.Writes, s.Time), float64(c.Bytes)/(1<<20))
 	}
 	_ = table.Flush()
 	for _, note := range slices.DeleteFunc(notes, func(note string) bool { return note == "" }) {

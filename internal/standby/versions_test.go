@@ -22,7 +22,7 @@ func TestUntestedVersions(t *testing.T) {
 		s.from.Add(marks.ScratchPrefix + "1-a")
 		s.write()
 		require.NoError(s.t, s.Cycle(s.t.Context()))
-		assert.NotEmpty(s.t, s.to.Changes(overwrites))
+		s.requireCopied(2, 3, 4, 5)
 		assert.Len(s.t, s.to.Collections, 1)
 		assert.Empty(s.t, s.Status().droppedNotes())
 	})

@@ -11,6 +11,9 @@ import (
 var errReadOnly = clusterclient.Refuse("the cluster is read-only because of standby.role=standby, and following a primary would undo the change; " +
 	"make it on the primary, or set standby.role=primary after a promotion")
 
+var errSteppedDown = clusterclient.Refuse("the cluster refuses writes, because the other region was promoted after it; " +
+	"let it rejoin that region, or take the role back with shepherd standby reclaim")
+
 // CheckWritable returns an error while the proxy of a cluster refuses writes. Commands that reach the peers directly
 // ask it first, because the collections of an old primary look like any others until it rejoins.
 func CheckWritable(ctx context.Context, peer *clusterapi.Client) error {
@@ -35,5 +38,9 @@ func CheckWritable(ctx context.Context, peer *clusterapi.Client) error {
 	if closed {
 		return errReadOnly
 	}
-	return nil
+	terms, err := clusterclient.ReadTerms(ctx, peer)
+	if err == nil && terms.SteppedDown() {
+		return errSteppedDown
+	}
+	return err
 }

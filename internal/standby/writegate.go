@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 )
@@ -17,9 +19,11 @@ type WriteGate struct {
 	Closed func(context.Context) (bool, error)
 	// Report returns what else the other region has to know, unless it is nil.
 	Report func(context.Context) (Report, error)
+	// SteppedDown is set to 1 while the other region is promoted with a higher term, unless it is nil.
+	SteppedDown prometheus.Gauge
 }
 
-// Reconcile writes only a change, because each entry of the consensus makes the next cycle larger.
+// Reconcile writes only a change, because each entry of the consensus makes the follower read the telemetry.
 func (g WriteGate) Reconcile(ctx context.Context) (problems []error, err error) {
 	closed, err := g.Closed(ctx)
 	if err != nil {
@@ -34,13 +38,25 @@ func (g WriteGate) Reconcile(ctx context.Context) (problems []error, err error) 
 		return nil, err
 	}
 	published, err := gateClosed(ctx, m.Leader)
+	if err == nil && published != closed {
+		err = m.Leader.SetMetadata(ctx, gateKey, strconv.FormatBool(closed))
+	}
 	if err != nil {
 		return nil, err
 	}
-	if published == closed {
-		return nil, nil
+	terms, err := clusterclient.ReadTerms(ctx, m.Leader)
+	if err != nil {
+		return nil, err
 	}
-	return nil, m.Leader.SetMetadata(ctx, gateKey, strconv.FormatBool(closed))
+	// With the role standby, the cluster refuses writes by intent, and the follower asks for the rejoin.
+	steppedDown := terms.SteppedDown() && !closed
+	if g.SteppedDown != nil {
+		g.SteppedDown.Set(oneIf(steppedDown))
+	}
+	if steppedDown {
+		return []error{errSteppedDown}, nil
+	}
+	return nil, nil
 }
 
 func (g WriteGate) publishReport(ctx context.Context, leader *clusterapi.Client) error {

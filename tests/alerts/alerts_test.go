@@ -35,6 +35,7 @@ func TestEachAlertFires(t *testing.T) {
 	maps.Copy(faults, shepherdFaults)
 	maps.Copy(faults, objectiveFaults)
 	faults["a-faulty-standby"] = fault{happen: faultyStandby}
+	faults["a-replaced-primary"] = fault{happen: replacedPrimary}
 	p := startPrometheus(t, monitor)
 
 	var mu sync.Mutex

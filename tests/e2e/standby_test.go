@@ -49,6 +49,7 @@ var (
 	setUpStandby  = standbyBlock{"Set up", 0}
 	switchOver    = standbyBlock{"Switch over", 0}
 	failOver      = standbyBlock{"Fail over", 0}
+	reclaim       = standbyBlock{"Take the role back", 0}
 	previewRejoin = standbyBlock{"Rejoin", 0}
 	confirmRejoin = standbyBlock{"Rejoin", 1}
 )
@@ -61,7 +62,8 @@ type regions struct {
 }
 
 // TestStandby: Given two releases with TLS, of which one follows the other; When the runbook switches over under load, fails over through
-// a cut link, and fails back; Then only the failover loses writes, none from before its printed time, and one token works throughout.
+// a cut link, and fails back; Then only the failover loses writes, none from before its printed time, the old primary refuses
+// writes when it returns, and one token works throughout.
 func TestStandby(t *testing.T) {
 	t.Parallel()
 	c := requireCluster(t)
@@ -69,10 +71,7 @@ func TestStandby(t *testing.T) {
 	requireImages(t, c, images.Nginx, images.Shepherd)
 	r := installRegions(t, c)
 	home, ctx := r.primary, t.Context()
-	request := ledgerCollection("ledger", 2, 2, 1)
-	// With the ledger's own threshold, the optimizers never rest, and no time for the deletes is known.
-	request.OptimizersConfig.IndexingThreshold = new(uint64(8))
-	createCollection(t, home.connect(t, home.keys["api-key"]), request)
+	createCollection(t, home.connect(t, home.keys["api-key"]), ledgerCollection("ledger", 2, 2, 1))
 	home.awaitActive(t, "ledger", 2)
 	var token string
 	require.EventuallyWithT(t, func(collect *assert.CollectT) {
@@ -124,6 +123,23 @@ func TestStandby(t *testing.T) {
 		require.NoError(t, err)
 		x.JudgeRestored(ctx, r.standby.peers(t), since, time.Now()).RequireNoLostWrites(t)
 		mend()
+	})
+	step(t, "the old primary steps down, also with a new proxy", func() {
+		mended := time.Now()
+		awaitWrites(t, r.primary, false)
+		t.Logf("it has refused writes %s after the link was back", time.Since(mended).Round(100*time.Millisecond))
+		output, err := r.command(ctx, "kubectl --context OLD rollout restart deploy/q-qdrant-proxy; kubectl --context OLD rollout status deploy/q-qdrant-proxy").CombinedOutput()
+		require.NoError(t, err, string(output))
+		awaitWrites(t, r.primary, false)
+		awaitWrites(t, r.standby, true)
+	})
+	step(t, "each region takes the role back", func() {
+		for range 2 {
+			r.run(t, reclaim)
+			awaitWrites(t, r.primary, true)
+			awaitWrites(t, r.standby, false)
+			r.primary, r.standby = r.standby, r.primary
+		}
 		r.rejoin(t)
 	})
 	step(t, "fail back", switchUnderLoad)
@@ -164,8 +180,8 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 		d.shepherd = true
 		_, d.grpc = d.exposeProxy(t)
 		d.Install(t, release.Chart, d.values(t, string(file), smallLogs, appToken, own, "proxy: {replicas: 1, workers: 1}",
-			fmt.Sprintf("standby: {interval: 10s, source: 'https://q-qdrant-proxy.%s.svc.cluster.local:6333'}", both[1-i].namespace)))
-		d.admitFollowers(t)
+			fmt.Sprintf("standby: {source: 'https://q-qdrant-proxy.%s.svc.cluster.local:6333'}", both[1-i].namespace)))
+		d.admitOtherRegion(t)
 	}
 	roots := x509.NewCertPool()
 	for i, d := range both {
@@ -179,15 +195,17 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 	return r
 }
 
-// admitFollowers creates the link between the regions.
-func (d *deployment) admitFollowers(t *testing.T) {
+// admitOtherRegion creates the link between the regions.
+func (d *deployment) admitOtherRegion(t *testing.T) {
 	t.Helper()
 	_, err := d.cluster.NetworkingV1().NetworkPolicies(d.namespace).Create(t.Context(), &networkingv1.NetworkPolicy{
 		ObjectMeta: metav1.ObjectMeta{Name: "link"},
 		Spec: networkingv1.NetworkPolicySpec{
 			PodSelector: metav1.LabelSelector{MatchLabels: proxyLabels},
 			Ingress: []networkingv1.NetworkPolicyIngressRule{{From: []networkingv1.NetworkPolicyPeer{{
-				NamespaceSelector: &metav1.LabelSelector{}, PodSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "qdrant-follow"}},
+				NamespaceSelector: &metav1.LabelSelector{}, PodSelector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
+					{Key: "app", Operator: metav1.LabelSelectorOpIn, Values: []string{"qdrant-follow", "qdrant-proxy"}},
+				}},
 			}}}},
 		},
 	}, metav1.CreateOptions{})
@@ -198,10 +216,34 @@ func (d *deployment) admitFollowers(t *testing.T) {
 func (r *regions) cut(t *testing.T) (mend func()) {
 	t.Helper()
 	c := r.primary.cluster
-	require.NoError(t, c.NetworkingV1().NetworkPolicies(r.primary.namespace).Delete(t.Context(), "link", metav1.DeleteOptions{}))
+	for _, d := range []*deployment{r.primary, r.standby} {
+		require.NoError(t, c.NetworkingV1().NetworkPolicies(d.namespace).Delete(t.Context(), "link", metav1.DeleteOptions{}))
+	}
 	require.NoError(t, c.CoreV1().Pods(r.standby.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "app=qdrant-follow"}))
 	r.await(t, "the cut", func(s standby.Status) bool { return strings.Contains(s.Problem, "observing the primary") })
-	return func() { r.primary.admitFollowers(t) }
+	return func() {
+		r.primary.admitOtherRegion(t)
+		r.standby.admitOtherRegion(t)
+	}
+}
+
+// awaitWrites returns when the proxy of a region takes writes, or refuses them because the other region was promoted. It
+// must pass reads either way.
+func awaitWrites(t *testing.T, d *deployment, taken bool) {
+	t.Helper()
+	db := d.connect(t, d.keys["api-key"])
+	require.EventuallyWithT(t, func(collect *assert.CollectT) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		_, err := db.Count(ctx, &client.CountPoints{CollectionName: "ledger"})
+		require.NoError(collect, err)
+		_, err = db.Delete(ctx, &client.DeletePoints{CollectionName: "ledger", Points: client.NewPointsSelector(client.NewIDNum(1))})
+		if taken {
+			require.NoError(collect, err)
+			return
+		}
+		require.ErrorContains(collect, err, "the other region was promoted")
+	}, timeouts.Rollout, 250*time.Millisecond)
 }
 
 func (r *regions) command(ctx context.Context, script string) *exec.Cmd {
@@ -234,7 +276,7 @@ func (r *regions) awaitCopy(t *testing.T) {
 	t.Helper()
 	began := time.Now()
 	r.await(t, "a copy of the ledger and the tokens", func(s standby.Status) bool {
-		return len(s.Collections) == 2 && s.Warnings == nil && s.Collections[0].Deletes.After(began) && s.Collections[1].Deletes.After(began)
+		return len(s.Collections) == 2 && s.Warnings == nil && s.Collections[0].Writes.After(began) && s.Collections[1].Writes.After(began)
 	})
 }
 

@@ -178,7 +178,7 @@ suites:
     needs: [minio]
     uses: []
   - name: standby
-    subject: two regions through a planned switch, a cut link, a failover and a failback
+    subject: two regions through a planned switch, a cut link, a failover, a returning primary and a failback
     minutes: 16
     tests: [TestStandby]
     needs: [nginx]

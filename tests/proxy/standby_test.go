@@ -3,8 +3,11 @@ package proxy
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,16 +18,58 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/sidecartest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
 const asStandby = "networkPolicy: {enabled: true}, standby: {role: standby, source: 'http://primary.invalid'}"
 
 func TestAStandbyRefusesWrites(t *testing.T) {
 	t.Parallel()
-	n := start(t, serve(t), "only: true, administration: true", asStandby)
+	requireOnlyReads(t, start(t, serve(t), "only: true, administration: true", asStandby), "is a standby")
+}
+
+// TestAnOldPrimaryStepsDown: Given a primary and its standby; When that is promoted; Then the running proxy refuses writes and
+// passes reads, until the role is taken back.
+func TestAnOldPrimaryStepsDown(t *testing.T) {
+	t.Parallel()
+	ctx, options := t.Context(), qdrantprocess.Options{APIKey: key}
+	primary, other := qdrantprocess.Start(t, 1, options).Servers[0], qdrantprocess.Start(t, 1, options).Servers[0]
+	n := start(t, primary, "only: true, administration: true", strings.Replace(asStandby, "role: standby", "role: primary", 1))
+	lookout := standby.Lookout{
+		Own: sidecartest.Cluster(t, key, primary), Other: sidecartest.Cluster(t, key, other),
+		File: n.Directory + "/stepped-down", Log: slog.New(slog.DiscardHandler),
+	}
+	follower := standby.New(standby.Options{Primary: lookout.Own, Standby: lookout.Other, Peers: 1, Log: lookout.Log})
+	db, err := vector.Connect(ctx, vector.Config{Target: n.GRPC, APIKey: key, Retry: vector.Retry{Attempts: 1}})
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, db.Close()) }()
+	takesWrites := func(name string) {
+		require.NoError(t, lookout.Look(ctx))
+		require.NoError(t, clusterapi.New("http://"+n.REST, key).CreateCollection(ctx, name, clusterapi.Object{}))
+		require.NoError(t, db.Raw().DeleteCollection(ctx, name))
+	}
+	require.NoError(t, follower.Cycle(ctx))
+	takesWrites("before")
+
+	_, err = follower.Promote(ctx, standby.Promotion{Force: true}, func(string) {})
+	require.NoError(t, err)
+	require.NoError(t, lookout.Look(ctx))
+	requireOnlyReads(t, n, "the other region was promoted")
+
+	_, err = standby.Reclaim(ctx, lookout.Own)
+	require.NoError(t, err)
+	takesWrites("after")
+}
+
+func requireOnlyReads(t *testing.T, n *nginx, why string) {
+	t.Helper()
 	for request, refused := range map[string]bool{
 		"GET c": false, "POST c/points": false, "POST c/points/query?consistency=all": false, "POST c/points/search/matrix/pairs": false,
 		"POST c/points/scroll": false, "POST c/points/count": false, "POST c/facet": false,
@@ -35,7 +80,7 @@ func TestAStandbyRefusesWrites(t *testing.T) {
 		method, path, _ := strings.Cut(request, " ")
 		response := call(t, http.DefaultClient, method, "http://"+n.REST+"/collections/"+path, nil)
 		assert.Equal(t, refused, response.StatusCode == http.StatusForbidden, request)
-		assert.Equal(t, refused, strings.Contains(response.Text, "is a standby"), request)
+		assert.Equal(t, refused, strings.Contains(response.Text, why), request)
 		requireHeaders(t, response, headers)
 	}
 
@@ -46,7 +91,7 @@ func TestAStandbyRefusesWrites(t *testing.T) {
 	for _, service := range []grpc.ServiceDesc{qdrant.Points_ServiceDesc, qdrant.Collections_ServiceDesc, qdrant.Snapshots_ServiceDesc} {
 		for _, method := range service.Methods {
 			err := db.Raw().GetConnection().Invoke(t.Context(), "/"+service.ServiceName+"/"+method.MethodName, &qdrant.HealthCheckRequest{}, &qdrant.HealthCheckRequest{})
-			assert.Equal(t, writes.MatchString(method.MethodName), strings.Contains(fmt.Sprint(err), "is a standby"), "%s: %v", method.MethodName, err)
+			assert.Equal(t, writes.MatchString(method.MethodName), strings.Contains(fmt.Sprint(err), why), "%s: %v", method.MethodName, err)
 		}
 	}
 }
@@ -54,24 +99,54 @@ func TestAStandbyRefusesWrites(t *testing.T) {
 func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	t.Parallel()
 	const name = "a b%é"
-	primary := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0]
-	from, to := clusterapi.New(primary.URL(), ""), clusterapi.New(qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0].URL(), "")
+	primary := qdrantprocess.Start(t, 1, qdrantprocess.Options{APIKey: key}).Servers[0]
+	from, to := clusterapi.New(primary.URL(), key), clusterapi.New(qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0].URL(), "")
 	require.NoError(t, from.CreateCollection(t.Context(), name, clusterapi.Object{}))
 	require.NoError(t, from.Upsert(t.Context(), name, clusterapi.Object{"id": 1, "vector": clusterapi.Object{}}))
 	version, err := to.Version(t.Context())
 	require.NoError(t, err)
-	url := "http://" + start(t, primary, "only: true", asStandby).REST
-	require.NoError(t, standby.New(standby.Options{
-		Primary: standby.ThroughProxy(url, http.DefaultClient), Standby: clusterclient.Cluster{Seeds: []*clusterapi.Client{to}},
-		Peers: 1, Versions: []string{version}, Log: slog.New(slog.DiscardHandler),
-	}).Cycle(t.Context()))
+	sidecar := httptest.NewServer(wal.ChangesHandler(primary.Storage(), func() []string { return []string{key} }))
+	t.Cleanup(sidecar.Close)
+	objects := chart.Render(t, "{proxy: {enabled: true, only: true}, shepherd: {enabled: true, image: {repository: shepherd}}, "+asStandby+"}")
+	pod := profile.Pod{REST: profile.AddressesOf(primary).REST, Changes: sidecar.Listener.Addr().String()}
+	url := "http://" + startWithPods(t, t.TempDir(), objects, []*qdrantprocess.Server{primary}, pod).REST
+	follower := standby.New(standby.Options{
+		Primary: standby.ThroughProxy(url, &http.Client{Transport: apikeys.Fixed(key).Transport(http.DefaultTransport)}),
+		Standby: clusterclient.Cluster{Seeds: []*clusterapi.Client{to}},
+		Peers:   1, Versions: []string{version}, Log: slog.New(slog.DiscardHandler),
+	})
+	require.NoError(t, follower.Cycle(t.Context()))
+	require.NoError(t, from.Upsert(t.Context(), name, clusterapi.Object{"id": 2, "vector": clusterapi.Object{}}))
+	require.NoError(t, follower.Cycle(t.Context()))
 	points, err := to.Count(t.Context(), name, nil, true)
 	require.NoError(t, err)
-	assert.Equal(t, 1, points)
-	_, err = clusterapi.New(url+"/peers/0", "").ReplicaWork(t.Context())
-	require.NoError(t, err, "a planned switch reads the log of optimizations")
-	for _, request := range []string{"POST 0/collections/c/points/delete", "POST 0/collections/c/shards/0/snapshot/partial/recover", "GET 0/metrics", "GET x/cluster", "POST ../collections/aliases"} {
+	assert.Equal(t, 2, points)
+	assert.Less(t, follower.Status().Collections[0].Bytes, int64(100), "the second one has come alone")
+
+	_, err = clusterapi.New(url+"/peers/0", "").LogEnds(t.Context(), "")
+	assert.True(t, clusterapi.HasStatus(err, http.StatusUnauthorized), err)
+	earlier, err := clusterapi.New(url+"/peers/0", key).StreamPartial(t.Context(), name, 0, clusterapi.Manifest{})
+	require.NoError(t, err, "the follower of ca5ec73 works against this primary")
+	require.NoError(t, earlier.Close())
+	for _, request := range []string{"POST 0/collections/c/points/delete", "POST 0/collections/c/shards/0/snapshot/partial/recover", "GET 0/metrics", "POST 0/v1/wal", "POST 0/changes/ids/x", "GET x/cluster", "POST ../collections/aliases"} {
 		method, path, _ := strings.Cut(request, " ")
 		assert.Equal(t, http.StatusForbidden, call(t, http.DefaultClient, method, url+"/peers/"+path, nil).StatusCode, request)
 	}
+}
+
+// startWithPods starts the proxy of a release with a standby.role.
+func startWithPods(t testing.TB, directory string, objects chart.Objects, servers []*qdrantprocess.Server, pods ...profile.Pod) *nginx {
+	t.Helper()
+	if _, err := profile.FindNginx(); err != nil {
+		t.Skip("SKIP:", err)
+	}
+	var addresses []profile.Addresses
+	for _, server := range servers {
+		addresses = append(addresses, profile.AddressesOf(server))
+	}
+	config := slices.Collect(maps.Values(objects.ConfigMap(t, "q-qdrant-proxy").Data))[0]
+	proxy, err := profile.StartProxy(t.Context(), directory, profile.WithPods(config, pods...), addresses[0], addresses...)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, proxy.Stop()) })
+	return &nginx{proxy}
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tokens"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/sidecartest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -57,6 +58,8 @@ type region struct {
 	name string
 	*qdrantprocess.Cluster
 	cluster clusterclient.Cluster
+	// withSidecars is the cluster as the follower of the other region reaches it.
+	withSidecars clusterclient.Cluster
 	// api is the first peer.
 	api *clusterapi.Client
 
@@ -84,7 +87,7 @@ func startRegion(t *testing.T, name string, peers int, v values) *region {
 	for _, s := range r.Servers {
 		r.cluster.Seeds = append(r.cluster.Seeds, clusterapi.New(s.URL(), apiKey))
 	}
-	r.api = r.cluster.Seeds[0]
+	r.api, r.withSidecars = r.cluster.Seeds[0], sidecartest.Cluster(t, apiKey, r.Servers...)
 	version, err := r.api.Version(t.Context())
 	require.NoError(t, err)
 	if serverversion.Parse(version).Compare(serverversion.Parse(serverversion.Newest)) < 0 {
@@ -165,7 +168,7 @@ func (r *region) reconcilers(report func(string)) []periodic.Reconciler {
 func (r *region) following(primary *region) *standby.Follower {
 	if r.follower == nil {
 		r.follower = standby.New(standby.Options{
-			Primary: primary.cluster, Standby: r.cluster, Peers: len(r.Servers), Interval: time.Minute,
+			Primary: primary.withSidecars, Standby: r.cluster, Peers: len(r.Servers), Interval: time.Minute,
 			Declarations: r.declared.Digests(), Log: discard,
 		})
 	}

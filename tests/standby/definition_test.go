@@ -18,7 +18,6 @@ import (
 func TestOneCollectionAndItsHalts(t *testing.T) {
 	t.Parallel()
 	p := follow(t, startRegion(t, 1), startRegion(t, 1))
-	p.from.awaitPeerMetadata(t)
 	p.from.create(t, "c", 1, 1)
 	p.catchUp(t, "c")
 	whole := p.collection("c").Bytes
@@ -31,7 +30,7 @@ func TestOneCollectionAndItsHalts(t *testing.T) {
 	p.from.write(t, "c", 299, 2)
 	p.from.Call(t, "POST", "/collections/c/points/delete?wait=true", `{"points": [1, 2, 3]}`)
 	p.catchUp(t, "c")
-	assert.Less(t, p.collection("c").Bytes, whole/4, "the payload of sealed segments is not sent again")
+	assert.Less(t, p.collection("c").Bytes, whole/50, "only the two points are sent")
 
 	halts := func(why string, points int, named ...string) {
 		t.Helper()
@@ -43,10 +42,6 @@ func TestOneCollectionAndItsHalts(t *testing.T) {
 		assert.Equal(t, points, must(p.to.api.Count(t.Context(), "c", nil, true))(t), "nothing is discarded without a confirmation")
 		require.NoError(t, p.Rejoin(t.Context(), named, true, logTo(t)))
 	}
-	p.to.write(t, "c", 1000, 1)
-	halts("somebody has written", 299)
-	p.catchUp(t, "c")
-
 	require.NoError(t, p.from.api.DeleteCollection(t.Context(), "c"))
 	p.from.create(t, "c", 1, 1)
 	halts("created again", 298)
@@ -83,15 +78,15 @@ func TestACopyDoesNotGetTheStandbysDefaultQuantization(t *testing.T) {
 	assert.Nil(t, must(p.to.api.Describe(t.Context(), "c"))(t).Config["quantization_config"])
 }
 
-// With three peers, one lacks a shard, and the server answers 500 to a snapshot with a payload index that it has applied.
+// With three peers, one lacks a shard.
 func TestDefinitions(t *testing.T) {
 	slowtest.Skip(t)
 	p := follow(t, startRegion(t, 2), startRegion(t, 3))
 	p.from.CreateTuned(t, 2)
 	p.from.CreateKeyed(t)
 	p.from.intercept("", func(_ int, r *http.Request) (*http.Response, error) {
-		assert.Regexp(t, `^GET |^POST .*/(partial/create|points/scroll)$`, r.Method+" "+r.URL.Path, "the primary is only read")
-		return direct.RoundTrip(r)
+		assert.Regexp(t, `^GET |^POST .*/(changes/ids|points/scroll)$`, r.Method+" "+r.URL.Path, "the primary is only read")
+		return p.from.direct.RoundTrip(r)
 	})
 	p.catchUp(t, "tuned")
 	p.catchUp(t, "keyed")

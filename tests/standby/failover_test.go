@@ -28,17 +28,6 @@ func (r *region) startLedger(t *testing.T, config ledger.Config) *ledger.Ledger 
 	return l
 }
 
-func (p *pair) awaitCopy(t *testing.T) {
-	t.Helper()
-	began := time.Now()
-	eventually(t, "a copy", func(context.Context) error {
-		if p.collection("ledger").Deletes.Before(began) {
-			return errors.New(p.Status().Text())
-		}
-		return nil
-	})
-}
-
 // TestFailoverAndFailback: Given writes and deletes; When the primary is killed at a random moment; Then the promoted standby has all that was
 // acknowledged before the reported times. When both have taken writes, and the old primary rejoins; Then a planned switch loses nothing.
 func TestFailoverAndFailback(t *testing.T) {
@@ -46,14 +35,14 @@ func TestFailoverAndFailback(t *testing.T) {
 	ctx, p := t.Context(), follow(t, startRegion(t, 2), startRegion(t, 3))
 	db := must(qdrant.NewClient(&qdrant.Config{Host: "127.0.0.1", Port: p.from.Servers[0].GRPCPort(), SkipCompatibilityCheck: true}))(t)
 	request := ledger.Collection("ledger", 2, 2, 1)
-	// With the ledger's own threshold, the optimizers never rest, and no time for the deletes is known.
-	request.OptimizersConfig.IndexingThreshold, request.Timeout = new(uint64(8)), new(uint64(120))
+	request.Timeout = new(uint64(120))
 	require.NoError(t, errors.Join(db.CreateCollection(ctx, request), db.Close(), p.from.AwaitActive(ctx, "ledger", 2)))
 	mixed, upserts := p.from.startLedger(t, ledger.Config{}), p.from.startLedger(t, ledger.Config{Range: 1, UpsertsOnly: true, IDs: 2000})
 	require.NoError(t, upserts.AwaitWrites(ctx, 300))
+	p.AuditEvery = time.Second
 	p.run(t)
-	p.awaitCopy(t)
-	p.awaitCopy(t)
+	p.awaitCopy(t, "ledger")
+	p.awaitCopy(t, "ledger")
 	require.NoError(t, upserts.AwaitWrites(ctx, rand.N(200)))
 	// The link fails first, so that the control below has writes to miss.
 	p.from.intercept("", func(int, *http.Request) (*http.Response, error) { return nil, errors.New("cut") })
@@ -61,11 +50,10 @@ func TestFailoverAndFailback(t *testing.T) {
 	p.from.Close()
 	killed, shown := time.Now(), p.collection("ledger")
 	reported := p.promote(t, true)["ledger"]
-	assert.False(t, reported.Writes.Before(shown.Writes), "the status promised more")
-	assert.False(t, reported.Deletes.IsZero())
+	assert.False(t, reported.Before(shown.Writes), "the status promised more")
 	assert.Contains(t, p.metrics(t), `audits_total{result="different"} 0`)
-	upserts.JudgeRestored(ctx, p.to.peers(), reported.Writes, killed).RequireNoLostWrites(t)
-	mixed.JudgeRestored(ctx, p.to.peers(), reported.Deletes, killed).RequireNoLostWrites(t)
+	upserts.JudgeRestored(ctx, p.to.peers(), reported, killed).RequireNoLostWrites(t)
+	mixed.JudgeRestored(ctx, p.to.peers(), reported, killed).RequireNoLostWrites(t)
 	require.NotEmpty(t, upserts.JudgeRestored(ctx, p.to.peers(), killed, killed).Lost, "the control: a later time is refuted")
 	require.NoError(t, standby.Open(ctx, p.Standby))
 
@@ -78,7 +66,7 @@ func TestFailoverAndFailback(t *testing.T) {
 	back.run(t)
 	back.to.publishGate(t, true)
 	require.NoError(t, back.Rejoin(ctx, nil, true, logTo(t)))
-	back.awaitCopy(t)
+	back.awaitCopy(t, "ledger")
 
 	early, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
@@ -25,9 +27,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/sidecartest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
@@ -39,37 +41,26 @@ type object = clusterapi.Object
 // hook stands between the follower and a peer.
 type hook func(peer int, r *http.Request) (*http.Response, error)
 
-var direct = &http.Transport{DisableKeepAlives: true}
-
 // region is a cluster. Requests of the test go to its first peer.
 type region struct {
 	*qdrantprocess.Cluster
 	showcase.Server
 	api  *clusterapi.Client
 	hook atomic.Pointer[hook]
+	// direct reaches the servers and their sidecars. snapshots counts those that a follower has asked for.
+	direct    sidecartest.Transport
+	snapshots atomic.Int64
 }
 
 func startRegion(t testing.TB, n int, env ...string) *region {
 	t.Helper()
-	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Env: append(env, "QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1")})
+	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Env: append([]string{"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1"}, env...)})
 	r := &region{Cluster: c, Server: showcase.Server{URL: c.Servers[0].URL()}, api: clusterapi.New(c.Servers[0].URL(), "")}
+	r.direct = sidecartest.Start(t, c.Servers...)
 	if version := must(r.api.Version(t.Context()))(t); serverversion.Parse(version).Compare(serverversion.Parse(serverversion.Newest)) < 0 {
 		t.Skipf("SKIP: a standby needs Qdrant %s or later, not %s; set QDRANT_BIN", serverversion.Newest, version)
 	}
 	return r
-}
-
-// awaitPeerMetadata waits until each new server has proposed its version, which it does once the consensus is idle.
-// That entry changes the commit, so the cycle after it is not incremental.
-func (r *region) awaitPeerMetadata(t *testing.T) {
-	t.Helper()
-	eventually(t, "the metadata of the peers", func(context.Context) error {
-		telemetry, _ := r.Call(t, "GET", "/telemetry?details_level=3", "").(map[string]any)
-		if known := object(telemetry).Child("cluster").Child("peer_metadata"); len(known) < len(r.Servers) {
-			return fmt.Errorf("the consensus has that of %d peers", len(known))
-		}
-		return nil
-	})
 }
 
 func must[T any](value T, err error) func(testing.TB) T {
@@ -81,10 +72,13 @@ func must[T any](value T, err error) func(testing.TB) T {
 }
 
 func (r *region) RoundTrip(request *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(request.URL.Path, "/snapshot") {
+		r.snapshots.Add(1)
+	}
 	if h := r.hook.Load(); h != nil {
 		return (*h)(slices.IndexFunc(r.Servers, func(s *qdrantprocess.Server) bool { return s.URL() == "http://"+request.URL.Host }), request)
 	}
-	return direct.RoundTrip(request)
+	return r.direct.RoundTrip(request)
 }
 
 // intercept passes the follower's requests whose paths have a suffix to a hook.
@@ -93,7 +87,7 @@ func (r *region) intercept(suffix string, h hook) (end func()) {
 		if strings.HasSuffix(request.URL.Path, suffix) {
 			return h(peer, request)
 		}
-		return direct.RoundTrip(request)
+		return r.direct.RoundTrip(request)
 	})))
 	return func() { r.hook.Store(nil) }
 }
@@ -189,6 +183,7 @@ func follow(t testing.TB, from, to *region) *pair {
 	t.Helper()
 	return &pair{standby.New(standby.Options{
 		Primary: from.cluster(), Standby: to.cluster(), Peers: len(to.Servers), Interval: time.Second,
+		WriteTimeout: 3 * time.Second, AuditEvery: time.Hour,
 		Versions: []string{must(to.api.Version(t.Context()))(t)}, Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}), from, to}
 }
@@ -214,9 +209,9 @@ func (p *pair) catchUp(t *testing.T, name string) {
 		switch c := p.collection(name); {
 		case c.Halted:
 			return wait.Permanent(errors.New(c.Problem))
-		case c.Deletes.Before(began):
+		case c.Writes.Before(began):
 			t.Log("not yet: ", err)
-			return cmp.Or(err, errors.New("the primary is optimizing"))
+			return cmp.Or(err, errors.New("it is behind"))
 		}
 		return nil
 	})
@@ -240,25 +235,45 @@ func equal(ctx context.Context, collection string, id clusterapi.ShardID, server
 	return err
 }
 
-// source returns the server from which the first shard is copied.
+// source returns the server whose replica of the only shard a running follower follows.
 func (p *pair) source(t *testing.T, name string) *qdrantprocess.Server {
 	t.Helper()
-	leader := must(p.Standby.Majority(t.Context()))(t).Leader
-	record := fmt.Sprint(must(leader.Details(t.Context()))(t)[name].Config.Child("metadata")[marks.Follow+"-0"])
-	i := slices.IndexFunc(p.from.Servers, func(s *qdrantprocess.Server) bool {
-		return s.Running() && strings.Contains(record, idOf(t, s).String())
-	})
-	require.GreaterOrEqual(t, i, 0, record)
-	return p.from.Servers[i]
+	asked := make(chan int, 1)
+	defer p.from.intercept("/manifest", func(peer int, r *http.Request) (*http.Response, error) {
+		select {
+		case asked <- peer:
+		default:
+		}
+		return p.from.direct.RoundTrip(r)
+	})()
+	p.from.Call(t, "POST", "/collections/"+name+"/points/delete?wait=true", `{"points": [99999999]}`)
+	return p.from.Servers[<-asked]
 }
 
 func logTo(t testing.TB) func(string) { return func(text string) { t.Log(text) } }
 
-func (p *pair) promote(t testing.TB, force bool) map[string]standby.RecoveryPoint {
+func (p *pair) promote(t testing.TB, force bool) map[string]time.Time {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeouts.Rollout)
 	defer cancel()
 	return must(p.Promote(ctx, standby.Promotion{Force: force}, logTo(t)))(t)
+}
+
+// awaitCopy returns when a running follower has everything up to now.
+func (p *pair) awaitCopy(t *testing.T, name string) {
+	t.Helper()
+	began := time.Now()
+	eventually(t, "a copy of "+name, func(context.Context) error {
+		if p.collection(name).Writes.Before(began) {
+			return errors.New(p.Status().Text())
+		}
+		return nil
+	})
+}
+
+func (p *pair) metrics(t *testing.T) string {
+	t.Helper()
+	return string(must(testutil.CollectAndFormat(p.Follower, expfmt.TypeTextPlain, "shepherd_standby_audits_total"))(t))
 }
 
 // run runs the follower in the background.
@@ -266,7 +281,8 @@ func (p *pair) run(t testing.TB) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { assert.ErrorIs(t, p.Run(ctx), context.Canceled) })
+	follower := p.Follower
+	running.Go(func() { assert.ErrorIs(t, follower.Run(ctx), context.Canceled) })
 	stop = func() { cancel(); running.Wait() }
 	t.Cleanup(stop)
 	return stop

@@ -60,8 +60,8 @@ func TestASwitchFromDifferingReplicas(t *testing.T) {
 	p.from.Call(t, "PUT", "/collections/c/shards/0/snapshots/recover?wait=true",
 		`{"location": "`+earlier+`", "priority": "no_sync"}`)
 	p.from.intercept("", func(_ int, r *http.Request) (*http.Response, error) {
-		assert.Regexp(t, `^GET |^POST .*/(partial/create|points/scroll)$`, r.Method+" "+r.URL.Path)
-		return direct.RoundTrip(r)
+		assert.Regexp(t, `^GET |^POST .*/(changes/ids|points/scroll)$`, r.Method+" "+r.URL.Path)
+		return p.from.direct.RoundTrip(r)
 	})
 	require.NoError(t, p.Cycle(ctx))
 

@@ -32,7 +32,7 @@ func TestASwitchAndAFailover(t *testing.T) {
 	toWest.requireEqual(t, "c")
 	assert.Equal(t, 28, points(west))
 
-	copied := toNorth.collection("c").RecoveryPoint
+	copied := toNorth.collection("c").Writes
 	east.Close()
 	assert.Equal(t, copied, toNorth.promote(t, true)["c"])
 	require.NoError(t, standby.Open(ctx, toNorth.Standby))

@@ -33,6 +33,7 @@ func TestAnUntestedPatchIsCopiedWithAllItsSettings(t *testing.T) {
 	assert.Empty(t, p.collection("c").Dropped)
 
 	p.to.Call(t, "PATCH", "/collections/c", `{"optimizers_config": {"deleted_threshold": 0.4}}`)
+	p.forget()
 	p.catchUp(t, "c")
 	assert.Equal(t, "optimizer_config.deleted_threshold is 0.4 instead of 0.3", p.collection("c").Dropped)
 }

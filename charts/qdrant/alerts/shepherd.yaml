@@ -366,6 +366,19 @@ groups:
             Pause the writers for a moment, and run /shepherd rebuild-graphs {{ $labels.collection }}. They may go on when it returns.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdGraphsLackLinks.md
 
+      - alert: ShepherdPrimarySteppedDown
+        expr: max by (namespace, job) (shepherd_standby_stepped_down{job="shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: This primary refuses writes, because the other region was promoted
+          description: >-
+            It serves reads, but gets none of the other region's writes.
+          runbook: >-
+            Move the clients to the other region, and let this one rejoin. If the promotion was a mistake, run /shepherd standby reclaim --yes.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPrimarySteppedDown.md
+
       - alert: ShepherdCollectionRed
         expr: max by (namespace, job, collection) (shepherd_red_replicas{job="shepherd"}) > 0
         for: 5m

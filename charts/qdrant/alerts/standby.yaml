@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ShepherdStandbyBehind
         expr: |-
-          shepherd_standby_age_seconds{job="shepherd"}
+          shepherd_standby_age_seconds{job="shepherd", kind="writes"}
             > on (namespace, job, kind) group_left () max by (namespace, job, kind) (shepherd_standby_rpo_seconds{job="shepherd"})
         for: 2m
         labels:
@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: The standby's copy of {{ $labels.collection }} is too old
           description: >-
-            A forced promotion would lose more {{ $labels.kind }} than the recovery point objective allows.
+            A forced promotion would lose more writes than the recovery point objective allows.
           runbook: >-
             Run `shepherd standby status` in the follower. It names what the collection waits for.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdStandbyBehind.md
@@ -40,9 +40,9 @@ groups:
         annotations:
           summary: A shard of the standby differed from the primary
           description: >-
-            The audit found points that the partial snapshots did not carry. The follower copies the shard again.
+            The audit found points that no entry of the primary's log explains, as after a write to the standby. The follower copies them again.
           runbook: >-
-            Read the follower's log, and report it with the versions of Qdrant.
+            Read the follower's log, and find out who writes to the standby.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdStandbyDiffers.md
 
       - alert: ShepherdStandbyNotFollowing

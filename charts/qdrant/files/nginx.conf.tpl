@@ -21,6 +21,9 @@ has just stopped.
   "502" "no server answers"
   "504" "the server has not answered in time" -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
+{{- $stepsDown := include "qdrant.standby.stepsDown" . -}}
+{{- $steppedDown := "this cluster refuses writes, because the other region was promoted: send them there" -}}
+{{- $grpcWrites := `^/qdrant\.(?!Qdrant/|Snapshots/List|Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$)` -}}
 worker_processes {{ int $proxy.workers }};
 worker_rlimit_nofile 16384; # the soft limit is often 1024, and each call takes two connections
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
@@ -120,12 +123,14 @@ http {
     # What the other region's follower reads from single peers, as the address on the pod.
     include /tmp/resolver.conf;
     map "$request_method $request_uri" $peer {
-        {{- $pod := printf "%s-$ordinal.%s:6333$rest" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
-        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot/partial/manifest)?)?)$" {{ $pod }};
+        {{- $host := printf "%s-$ordinal.%s" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
+        {{- $pod := print $host ":6333$rest" }}
+        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot(/partial/manifest)?)?)?)$" {{ $pod }};
         "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
+        "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|ends\?since=\w*))$" {{ $host }}:6342$rest;
     }
     {{- end }}
-    {{- if $standby }}
+    {{- if or $standby $stepsDown }}
 
     # Qdrant has no read-only mode. Everything counts as a write that is not known as a read.
     map "$request_method $request_uri" $writes {
@@ -133,6 +138,16 @@ http {
         "~^POST /(peers/|audit/logs$)" "";
         "~^POST /collections/[^/?#]+/(facet|points(/(count|scroll|(query|search|recommend|discover)(/[a-z]+)*))?)(\?|$)" "";
         default yes;
+    }
+    {{- end }}
+    {{- if $stepsDown }}
+
+    # For a write, the file that exists while the other region is promoted.
+    map $writes $rest_stop {
+        yes /tmp/stepped-down;
+    }
+    map $uri $grpc_stop {
+        "~{{ $grpcWrites }}" /tmp/stepped-down;
     }
     {{- end }}
 
@@ -265,6 +280,10 @@ http {
         {{- if $standby }}
         if ($writes) {
             return 403 '{"status":{"error":"{{ $readOnly }}"},"time":0}';
+        }
+        {{- else if $stepsDown }}
+        if (-f $rest_stop) {
+            return 403 '{"status":{"error":"{{ $steppedDown }}"},"time":0}';
         }
         {{- end }}
 
@@ -414,12 +433,20 @@ http {
         {{- if $secure }}
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
         {{- end }}
-        {{- if $standby }}
-        location ~ ^/qdrant\.(?!Qdrant/|Snapshots/List|Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$) {
+        {{- if $stepsDown }}
+        if (-f $grpc_stop) {
+            rewrite ^ /status/stepped-down last;
+        }
+        {{- end }}
+        {{- if or $standby $stepsDown }}
+        location {{ $standby | empty | ternary "= /status/stepped-down" (print "~ " $grpcWrites) }} {
+            {{- if $stepsDown }}
+            internal;
+            {{- end }}
             default_type application/grpc;
             add_header X-Request-Id $id always;
             add_header grpc-status 7 always;
-            add_header grpc-message "{{ $readOnly }}" always;
+            add_header grpc-message "{{ $standby | empty | ternary $steppedDown $readOnly }}" always;
             return 200 "";
         }
         {{- end }}

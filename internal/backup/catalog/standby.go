@@ -11,7 +11,7 @@ type Standby struct {
 	// Copy is false for the collections of a primary.
 	Copy bool `json:"copy"`
 	// The copy has every write that the primary acknowledged before From, and none that was sent after Until. From is
-	// zero if it is unknown.
+	// zero if it is unknown, and Until of a shard if that is the end of its snapshot.
 	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 }

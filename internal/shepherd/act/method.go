@@ -13,10 +13,6 @@ import (
 // methods.
 const snapshotFrom = 64 << 20
 
-// KeepSegments as Actor.Method moves the copies of a standby by snapshot, because the follower knows them by their segments. A former
-// primary still has ordinary collections, which may be optimizing.
-const KeepSegments = "keep segments"
-
 // MethodOf returns the method for the transfer of a move, or "" if it has none.
 //
 // A snapshot carries the index along, but lacks the deletes that have hit a segment under optimization. Streamed records
@@ -28,7 +24,6 @@ func (a *Actor) MethodOf(ctx context.Context, p topology.ClusterState, m plan.Mo
 		return ""
 	case m.Why == plan.WhyRestart: // the source may stop before the comparison
 		return clusterapi.StreamRecords
-	case a.Method == KeepSegments && !m.Overwrites:
 	case a.Method != "" && !m.Overwrites:
 		return a.Method
 	case a.PrefersSnapshot(p, m):
@@ -44,9 +39,6 @@ func (a *Actor) snapshotIfSafe(ctx context.Context, p topology.ClusterState, m p
 	defer cancel()
 	source, _ := p.Member(m.From)
 	status, err := a.Cluster(source).ReplicaStatus(ctx, m.Shard.Collection, m.Shard.Shard)
-	if a.Method == KeepSegments && (err != nil || status.NoOptimizers) {
-		return clusterapi.Snapshot
-	}
 	// Queued writes may start an optimizer.
 	if err != nil || status.Optimizing() || status.Queue.Applied == nil || status.Queue.Length > 0 {
 		return clusterapi.StreamRecords

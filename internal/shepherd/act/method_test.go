@@ -35,16 +35,14 @@ func TestMethodOf(t *testing.T) {
 		queued            uint64
 		noOptimizers      bool
 	}{
-		"large and idle":                  {move: large, status: "green", want: clusterapi.Snapshot},
-		"optimizing":                      {move: large, status: "yellow", want: clusterapi.StreamRecords},
-		"queued writes":                   {move: large, status: "green", queued: 1, want: clusterapi.StreamRecords},
-		"small":                           {move: plan.Move{Kind: plan.MoveShard}, status: "green", want: clusterapi.StreamRecords},
-		"set":                             {move: large, set: clusterapi.Snapshot, status: "yellow", want: clusterapi.Snapshot},
-		"a repair":                        {move: plan.Move{Kind: plan.ReplicateShard, Overwrites: true, Bytes: snapshotFrom}, set: clusterapi.Snapshot, status: "green", want: clusterapi.StreamRecords},
-		"a standby's copy":                {move: plan.Move{Kind: plan.MoveShard}, set: KeepSegments, status: "yellow", noOptimizers: true, want: clusterapi.Snapshot},
-		"a former primary that optimizes": {move: large, set: KeepSegments, status: "yellow", want: clusterapi.StreamRecords},
-		"a temporary replica":             {move: plan.Move{Kind: plan.ReplicateShard, Why: plan.WhyRestart}, set: clusterapi.Snapshot, want: clusterapi.StreamRecords},
-		"a drop":                          {move: plan.Move{Kind: plan.DropReplica}, set: clusterapi.Snapshot},
+		"large and idle":      {move: large, status: "green", want: clusterapi.Snapshot},
+		"optimizing":          {move: large, status: "yellow", want: clusterapi.StreamRecords},
+		"queued writes":       {move: large, status: "green", queued: 1, want: clusterapi.StreamRecords},
+		"small":               {move: plan.Move{Kind: plan.MoveShard}, status: "green", want: clusterapi.StreamRecords},
+		"set":                 {move: large, set: clusterapi.Snapshot, status: "yellow", want: clusterapi.Snapshot},
+		"a repair":            {move: plan.Move{Kind: plan.ReplicateShard, Overwrites: true, Bytes: snapshotFrom}, set: clusterapi.Snapshot, status: "green", want: clusterapi.StreamRecords},
+		"a temporary replica": {move: plan.Move{Kind: plan.ReplicateShard, Why: plan.WhyRestart}, set: clusterapi.Snapshot, want: clusterapi.StreamRecords},
+		"a drop":              {move: plan.Move{Kind: plan.DropReplica}, set: clusterapi.Snapshot},
 	} {
 		source := withStatus{status: clusterapi.ReplicaStatus{Status: c.status, NoOptimizers: c.noOptimizers, Queue: clusterapi.UpdateQueue{Length: c.queued, Applied: new(uint64)}}}
 		a := Actor{Method: c.set, Cluster: func(topology.Member) Cluster { return source }}

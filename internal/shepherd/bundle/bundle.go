@@ -175,7 +175,7 @@ func (w *writer) events(ctx context.Context) (string, error) {
 }
 
 // logged are the containers whose logs are known. The audit log names clients, and a container of the user may log anything.
-var logged = regexp.MustCompile(`^(qdrant|nginx|tend|backup|restore|verify|prune|volume-snapshots|shepherd-(start|watch|slo|follow|await-promotion|proxy-metrics|proxy-checks))$`)
+var logged = regexp.MustCompile(`^(qdrant|nginx|tend|backup|restore|verify|prune|volume-snapshots|shepherd-(start|watch|slo|follow|await-promotion|watch-term|proxy-metrics|proxy-checks))$`)
 
 func (w *writer) addLogs(ctx context.Context, pod string, c corev1.ContainerStatus) {
 	for suffix, exists := range map[string]bool{".log": c.State.Waiting == nil, ".previous.log": c.LastTerminationState.Terminated != nil} {

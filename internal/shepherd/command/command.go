@@ -99,7 +99,8 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},
 			cmd("status", "Show the age of each collection's copy", none, &standbyStatusOptions{}),
 			cmd("promote", "Wait for the primary's last writes, then stop following", none, &promoteOptions{}),
-			cmd("rejoin [COLLECTION…]", "Follow the primary, and discard what only this cluster has", cobra.ArbitraryArgs, &rejoinOptions{})))
+			cmd("rejoin [COLLECTION…]", "Follow the primary, and discard what only this cluster has", cobra.ArbitraryArgs, &rejoinOptions{}),
+			cmd("reclaim", "Take the role of the primary back from a region that was promoted", none, &reclaimOptions{})))
 	group("Backup Commands",
 		cmd("backup", "Copy one replica of each shard to an object store", none, &backupOptions{take: backup.TakeOptions{Version: version}}),
 		cmd("backups", "List the complete backups, and whether they were verified", none, &backupsOptions{}),
@@ -117,6 +118,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("tend", "Drain, repair and balance the whole cluster (one leader at a time)", none, &tendOptions{}),
 		cmd("follow", "Copy the collections of a primary to this cluster, in cycles", none, &followOptions{}),
 		cmd("await-promotion", "Wait until this cluster may take writes (init container of the proxy)", none, &awaitPromotionOptions{}),
+		cmd("watch-term", "Make the proxy refuse writes when the other region is promoted (sidecar of the proxy)", none, &watchTermOptions{}),
 		cmd("slo", "Probe the availability, latency and recall of the collections in slo.collections", none, &sloOptions{}),
 		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
 		cmd("proxy-checks", "Look at the cluster before requests that would give wrong data (sidecar of the proxy)", none, &proxyChecksOptions{}),

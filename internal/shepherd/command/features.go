@@ -85,7 +85,7 @@ func requireFeature(ctx context.Context, peers clusterclient.Peers, f features.F
 func (a applications) featureKeeper() *featurecheck.Keeper {
 	used := a.usedFeatures()
 	if a.role == "" {
-		used = slices.DeleteFunc(used, features.Standby.Is)
+		used = slices.DeleteFunc(used, func(f features.Feature) bool { return f.Is(features.Standby) || f.Is(features.Changes) })
 	}
 	if !a.tuning.Enabled {
 		used = slices.DeleteFunc(used, features.SearchTuning.Is)

@@ -142,7 +142,7 @@ copy is.`,
 	},
 	"standby promote": {
 		`Copies the last writes of a primary that no longer takes any, and stops following it. With --force it does
-without the primary, and loses the writes since the last copy.
+without the primary, loses the writes since the last copy, and makes the primary refuse writes when it notices.
 Set standby.role=standby on the primary first, and standby.role=primary here afterwards.`,
 		`  kubectl shepherd standby promote`,
 	},
@@ -151,6 +151,11 @@ Set standby.role=standby on the primary first, and standby.role=primary here aft
 with --yes.`,
 		`  kubectl shepherd standby rejoin
   kubectl shepherd standby rejoin --yes`,
+	},
+	"standby reclaim": {
+		`Gives a primary a higher term than the other region, which was promoted by mistake. This cluster then takes
+writes again, and the other one refuses them. It changes nothing without --yes.`,
+		`  kubectl shepherd standby reclaim --yes`,
 	},
 	"backup": {
 		`Copies one replica of each shard to the object store, with the settings, indexes and aliases of its

@@ -142,7 +142,7 @@ func (in *Invocation) route(cmd *cobra.Command) error {
 		in.CronJob = path[0]
 	case is("backups") && given("prefix"): // tend may have no key for the backups of another release
 		in.CronJob = "restore"
-	case path[0] == "standby":
+	case is("standby", "standby status", "standby promote", "standby rejoin"):
 		in.Daemon = "follow"
 	default:
 		in.Daemon = "tend"

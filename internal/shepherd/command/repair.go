@@ -208,13 +208,6 @@ func (r repair) rewrite(ctx context.Context, saved compare.Saved) (done bool, er
 }
 
 // rewritable reports whether a collection takes the writes of clients, and stores a point that it has returned unchanged.
-// The datatype turbo4 would quantize a vector a second time.
 func rewritable(config clusterapi.Object) bool {
-	vectors := collectionconfig.DenseVectors(config)
-	for name := range vectors {
-		if vectors.Child(name)["datatype"] == "turbo4" {
-			return false
-		}
-	}
-	return marks.CheckWritable(config) == nil
+	return !collectionconfig.Requantizes(config) && marks.CheckWritable(config) == nil
 }

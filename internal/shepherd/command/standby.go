@@ -8,6 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
@@ -43,7 +44,8 @@ type promoteOptions struct {
 func (o *promoteOptions) addFlags(f *flags) {
 	f.include(&o.controlFlags)
 	f.BoolVar(&o.request.Force, "force", false, "promote without the primary, and lose the writes that are not copied yet")
-	f.StringSliceVar(&o.request.Ignore, "ignore", nil, "COLLECTION/SHARD without a usable replica, which is left for shepherd accept-loss or repair")
+	f.BoolVar(&o.request.Rehearse, "rehearse", false, "like --force, but the primary goes on taking writes")
+	f.StringSliceVar(&o.request.Ignore, "ignore", nil, "COLLECTION/SHARD to promote as it is: without a usable replica, or with points that may be deleted")
 	f.BoolVar(&o.request.AllowDifferingReplicas, "allow-differing-replicas", false,
 		"do not compare the primary's replicas, and lose the writes that the copied one lacks")
 	f.BoolVar(&o.request.AllowDifferingDeclarations, "allow-differing-declarations", false,
@@ -84,21 +86,97 @@ func (o *rejoinOptions) run(ctx context.Context, s *session, args []string) erro
 	return s.printf("This cluster follows the primary. shepherd standby status shows the progress.\n")
 }
 
-type awaitPromotionOptions struct{ clusterFlags }
+type reclaimOptions struct {
+	serverFlags
+	statefulSet string
+	confirmed   bool
+}
+
+func (o *reclaimOptions) addFlags(f *flags) {
+	f.include(&o.serverFlags)
+	f.StringVar(&o.statefulSet, "statefulset", "", "name of the StatefulSet")
+	f.BoolVar(&o.confirmed, "yes", false, "take the role; without it, nothing changes")
+}
+
+func (o *reclaimOptions) run(ctx context.Context, s *session, _ []string) error {
+	if !o.confirmed {
+		return s.printf("Nothing has changed. With --yes, this cluster takes writes again, and the other region stops taking them.\n" +
+			"The writes that only the other region has are lost when it rejoins.\n")
+	}
+	cluster, err := o.servers(s, kube.Names{StatefulSet: o.statefulSet})
+	if err != nil {
+		return err
+	}
+	term, err := standby.Reclaim(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	return s.printf("This cluster has the term %d, and takes writes if it has standby.role=primary. Let the other region rejoin it.\n", term)
+}
+
+// lookoutFlags are those of the containers that guard the proxy of a primary.
+type lookoutFlags struct {
+	clusterFlags
+	sourceFlags
+	file string
+}
+
+func (o *lookoutFlags) addFlags(f *flags) {
+	f.include(&o.clusterFlags, &o.sourceFlags)
+	f.StringVar(&o.file, "stepped-down-file", "/shared/stepped-down", "with --source: file that exists while the proxy is to refuse writes")
+}
+
+// lookout has no other region without --source.
+func (o *lookoutFlags) lookout(s *session) (*standby.Lookout, error) {
+	o.access.CAPending = true
+	own, err := o.connect(s)
+	if err != nil {
+		return nil, err
+	}
+	l := &standby.Lookout{Own: podsOf(own, o.names()), File: o.file, Log: s.log}
+	if o.source == "" {
+		return l, nil
+	}
+	source, err := o.connectSource(s, own, true)
+	if err != nil {
+		return nil, err
+	}
+	l.Other = standby.ThroughProxy(o.source, source.HTTP)
+	return l, nil
+}
+
+type awaitPromotionOptions struct{ lookoutFlags }
 
 func (o *awaitPromotionOptions) run(ctx context.Context, s *session, _ []string) error {
-	o.access.CAPending = true
-	peers, err := o.connect(s)
+	lookout, err := o.lookout(s)
 	if err != nil {
 		return err
 	}
 	last := ""
 	return wait.Until(ctx, "the promotion", wait.Options{Every: time.Second, Attempt: time.Minute}, func(ctx context.Context) error {
-		err := standby.Open(ctx, podsOf(peers, o.names()))
+		err := standby.Open(ctx, lookout.Own)
+		if err == nil && o.source != "" {
+			err = lookout.Look(ctx)
+		}
 		if err != nil && err.Error() != last {
 			last = err.Error()
 			s.log.Warn("waiting: "+last, logfield.Error(err))
 		}
 		return err
 	})
+}
+
+type watchTermOptions struct{ lookoutFlags }
+
+func (o *watchTermOptions) addFlags(f *flags) {
+	f.include(&o.lookoutFlags)
+	f.Require("source")
+}
+
+func (o *watchTermOptions) run(ctx context.Context, s *session, _ []string) error {
+	lookout, err := o.lookout(s)
+	if err != nil {
+		return err
+	}
+	return untilStopped(ctx, lookout.Run(ctx))
 }

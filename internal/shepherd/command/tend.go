@@ -151,11 +151,8 @@ func (o *tendOptions) evictor(s *session, client *kube.Client, events *kube.Reco
 }
 
 func (o *tendOptions) indexMonitor(apps applications, checks *featurecheck.Keeper) periodic.Service {
-	var monitor periodic.Reconciler = indexing.Off{}
-	if !o.isStandby() { // a standby has the segments of its primary, and its optimizers must stay off
-		monitor = indexing.NewMonitor(apps.peersFor(features.Indexing, checks), apps.service.Registerer, apps.service.Log)
-	}
-	service := apps.every(o.checkIndexingEvery, "indexing", "Indexing", o.isStandby(), monitor)
+	monitor := indexing.NewMonitor(apps.peersFor(features.Indexing, checks), apps.service.Registerer, apps.service.Log)
+	service := apps.every(o.checkIndexingEvery, "indexing", "Indexing", false, monitor)
 	service.Registerer = nil
 	return service
 }
@@ -186,7 +183,6 @@ func (o *tendOptions) reconciler(s *session, peers *connect.Cluster, client *kub
 	}
 	l.Copying = func() bool { return o.backups.Busy() || o.snapshots.Busy() }
 	l.Restoring = func() bool { return o.backups.Running(job.Restore) }
-	o.restrict(&l)
 	return reconciler{client, l}
 }
 

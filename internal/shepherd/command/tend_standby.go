@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/periodic"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/tend"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
@@ -18,22 +18,12 @@ import (
 type roleFlags struct{ role, writingProxies string }
 
 func (o *roleFlags) addFlags(f *flags) {
-	f.StringVar(&o.role, "role", "", "primary or standby, if the release is one of a pair; on a standby, tend writes no points")
+	f.StringVar(&o.role, "role", "", "primary or standby, if the release is one of a pair; on a standby, tend applies no declarations")
 	f.restrict("role", "", "primary", "standby")
 	f.StringVar(&o.writingProxies, "writing-proxies", "", "label selector of the proxy pods that pass writes")
 }
 
 func (o *roleFlags) isStandby() bool { return o.role == "standby" }
-
-// restrict keeps tend from changing the segments of a standby, by which the follower knows its copies.
-func (o *roleFlags) restrict(loop *tend.Options) {
-	if o.isStandby() {
-		loop.Method = act.KeepSegments
-		loop.Compare.Repair = false
-		loop.Compare.RequestsPerMinute = 0
-		loop.Settings.TemporaryBytes = 0
-	}
-}
 
 func (a applications) writeGate() periodic.Service {
 	interval := a.applyEvery
@@ -42,6 +32,11 @@ func (a applications) writeGate() periodic.Service {
 		interval = a.loop.Interval
 	}
 	gate := standby.WriteGate{Cluster: a.cluster, Closed: a.gateClosed, Report: a.standbyReport}
+	if a.role == "primary" {
+		gate.SteppedDown = promauto.With(a.service.Registerer).NewGauge(prometheus.GaugeOpts{
+			Name: "shepherd_standby_stepped_down", Help: "1 while a primary refuses writes, because the other region was promoted after it.",
+		})
+	}
 	return a.every(interval, "standby", "Standby", false, gate)
 }
 

@@ -12,7 +12,6 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/act"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/consistency"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
@@ -23,7 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
-func TestTendWritesNoPointsOnAStandby(t *testing.T) {
+func TestTendAppliesNoDeclarationsOnAStandby(t *testing.T) {
 	t.Parallel()
 	for role, services := range map[string][]string{
 		"primary": {"collections", "retention", "tokens", "indexing", "searches", "standby"}, "standby": {"tokens", "indexing", "searches", "standby"},
@@ -47,11 +46,8 @@ func TestTendWritesNoPointsOnAStandby(t *testing.T) {
 				loop = service
 			}
 		}
-		isStandby := role == "standby"
 		assert.Equal(t, services, running, role)
-		assert.Equal(t, isStandby, loop.loop.Method == act.KeepSegments, role)
-		assert.Equal(t, !isStandby, loop.loop.Compare.Repair, role)
-		assert.Equal(t, isStandby, loop.loop.Settings.TemporaryBytes == 0, role)
+		assert.True(t, loop.loop.Compare.Repair, "the replicas of a %s are repaired", role)
 	}
 }
 

@@ -39,6 +39,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
 	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+wal.Port+"; it needs an API key")
+	f.StringVar(&o.config.ChangesListen, "changes-listen", "", "address on which to tell a standby the ids in the WAL; the proxy expects port "+wal.ChangesPort)
 	o.addLease(f)
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
@@ -93,6 +94,11 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 		}
 	}
 	c.WAL = wal.Handler(c.Storage, peers.Keys.Keys)
+	keys := peers.Keys.Keys
+	if peers.Keys.Keyless() {
+		keys = nil
+	}
+	c.Changes = wal.ChangesHandler(c.Storage, keys)
 	if o.auditDirectory != "" {
 		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
 	}

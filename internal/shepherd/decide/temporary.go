@@ -88,7 +88,7 @@ func waitingStops(f Snapshot, p topology.ClusterState, h History, s Settings) (s
 		// Copying only some would not help: writes to a collection wait for any of its shards.
 		switch {
 		case s.TemporaryBytes == 0:
-			stop.refusal = "they are turned off, as on a standby"
+			stop.refusal = "they are turned off"
 		case h.Restoring: // an upload that ends after the drop would bring the replica back
 			stop.refusal = "a restore runs"
 		case time.Duration(stop.single)*time.Second > left: // a copy takes a second at least

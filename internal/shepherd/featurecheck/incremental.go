@@ -5,7 +5,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing/fstest"
 
@@ -25,7 +27,7 @@ func newShelf() shelf { return shelf{manifest: clusterapi.Manifest{}, files: map
 
 // splitAndJoin returns a full snapshot of the source, of which the server sends only what is not on the shelf.
 func (s *scratch) splitAndJoin(ctx context.Context, stored shelf, withoutWAL bool) (*bytes.Buffer, error) {
-	stream, err := s.peer.StreamPartialPlain(ctx, s.source, 0, segments.Baseline(stored.manifest))
+	stream, err := s.peer.StreamPartial(ctx, s.source, 0, segments.Baseline(stored.manifest))
 	if err != nil {
 		return nil, err
 	}
@@ -109,19 +111,61 @@ func (s *scratch) tryWAL(ctx context.Context) error {
 	return s.restore(ctx, io.MultiReader(&log, snapshot))
 }
 
-// archiveWAL takes the files from a snapshot of the collection, because only the backup's Job may reach the sidecars' port.
-func (s *scratch) archiveWAL(ctx context.Context, to io.Writer, after *wal.Position) (wal.Position, error) {
-	directory := fstest.MapFS{}
-	err := s.peer.ReadSnapshot(ctx, s.source, func(snapshot io.Reader) error { return extractWAL(directory, snapshot) })
+// tryChanges reads the log as the follower does.
+func (s *scratch) tryChanges(ctx context.Context) error {
+	before, err := s.openWAL(ctx, nil)
 	if err != nil {
-		return wal.Position{}, err
+		return err
 	}
-	tail, err := wal.Open(directory, after)
+	before.Close()
+	if err := s.change(ctx); err != nil {
+		return err
+	}
+	manifest, err := s.peer.Manifest(ctx, s.source, 0)
+	if err != nil {
+		return err
+	}
+	tail, err := s.openWAL(ctx, &before.End)
+	if err != nil {
+		return err
+	}
+	defer tail.Close()
+	var named []uint64
+	err = tail.IDs(func(page clusterapi.LogPage) error {
+		for _, id := range page.IDs {
+			named = append(named, id.Num)
+		}
+		return nil
+	})
+	slices.Sort(named)
+	switch want := []uint64{uint64(s.changes), uint64(scratchPoints - s.changes), uint64(scratchPoints + s.changes)}; {
+	case err != nil:
+		return err
+	case !slices.Equal(named, want):
+		return fmt.Errorf("its entries name the points %v instead of %v", named, want)
+	case len(manifest) == 0 || manifest.Version() >= tail.End.Index:
+		return fmt.Errorf("the segments have the version %d, and the WAL ends before entry %d", manifest.Version(), tail.End.Index)
+	}
+	return nil
+}
+
+func (s *scratch) archiveWAL(ctx context.Context, to io.Writer, after *wal.Position) (wal.Position, error) {
+	tail, err := s.openWAL(ctx, after)
 	if err != nil {
 		return wal.Position{}, err
 	}
 	defer tail.Close()
 	return tail.End, tail.Archive(to)
+}
+
+// openWAL takes the files from a snapshot of the collection, because tend may not reach the sidecars' ports.
+func (s *scratch) openWAL(ctx context.Context, after *wal.Position) (*wal.Tail, error) {
+	directory := fstest.MapFS{}
+	err := s.peer.ReadSnapshot(ctx, s.source, func(snapshot io.Reader) error { return extractWAL(directory, snapshot) })
+	if err != nil {
+		return nil, err
+	}
+	return wal.Open(directory, after)
 }
 
 func extractWAL(directory fstest.MapFS, snapshot io.Reader) error {

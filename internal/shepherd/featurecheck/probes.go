@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"slices"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
-	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 // probe tries one undocumented route or behaviour.
@@ -37,19 +35,19 @@ var probes = []probe{
 	{"the cluster's metadata", (*scratch).tryMetadata, by(features.SearchTuning, features.Backups, features.Standby)},
 	{"scrolling a replica", (*scratch).tryScroll,
 		by(features.Comparisons, features.SearchTuning, features.Backups, features.Restores, features.Standby)},
-	{"scrolling a slice of a replica", (*scratch).trySlice, by(features.Standby)},
+	{"scrolling some points of a replica", (*scratch).tryScrollOfIDs, by(features.Standby)},
 	{"retrieving from a replica", (*scratch).tryRetrieve, by(features.Comparisons)},
 	{"counting a replica", (*scratch).tryCount, by(features.Backups, features.Restores)},
-	{"the layout of a shard's snapshot", (*scratch).tryStream, by(features.Backups)},
+	{"the layout of a shard's snapshot", (*scratch).tryStream, by(features.Backups, features.Standby)},
 	{"the refusal of a read with too few replicas", (*scratch).tryRefusal, by(features.LoneWrites)},
 	{"the file of a replica's clocks", (*scratch).tryClocks, by(features.PowerLoss)},
 	{"searching the audit log", (*scratch).tryAudit, by(features.Audit)},
-	{"partial snapshots and their manifests", (*scratch).tryPartialSnapshots, by(features.Standby)},
 	{"the update queue in the telemetry", (*scratch).tryQueue,
 		by(features.Comparisons, features.Indexing, features.SearchTuning, features.Backups, features.Standby)},
-	{"uploading a snapshot to another collection", (*scratch).tryUpload, by(features.Restores)},
+	{"uploading a snapshot to another collection", (*scratch).tryUpload, by(features.Restores, features.Standby)},
 	{"the fixed files of sealed segments", (*scratch).trySharedSegments, by(features.Incremental, features.Log)},
 	{"the format of the WAL", (*scratch).tryWAL, by(features.Log)},
+	{"the ids in the WAL, and the version of the segments", (*scratch).tryChanges, by(features.Changes)},
 }
 
 var errNotListed = errors.New("it does not list the scratch collection with its one shard")
@@ -150,19 +148,13 @@ func (s *scratch) tryMetadata(ctx context.Context) error {
 
 func (s *scratch) tryScroll(ctx context.Context) error { return s.checkReplica(ctx, s.source) }
 
-func (s *scratch) trySlice(ctx context.Context) error {
-	var points []clusterapi.Point
-	for index := range 2 {
-		filter := fmt.Appendf(nil, `{"must":[{"slice":{"total":2,"index":%d}}]}`, index)
-		request := clusterapi.ScrollRequest{Filter: filter, Limit: scratchPoints, WithPayload: true, WithVector: true}
-		page, err := s.peer.ScrollReplica(ctx, s.source, 0, request)
-		if err != nil {
-			return err
-		}
-		points = append(points, page.Points...)
+func (s *scratch) tryScrollOfIDs(ctx context.Context) error {
+	filter := fmt.Appendf(nil, `{"must":[{"has_id":[1,2,%d]}]}`, 2*scratchPoints)
+	page, err := s.peer.ScrollReplica(ctx, s.source, 0, clusterapi.ScrollRequest{Filter: filter, Limit: 3, WithPayload: true, WithVector: true})
+	if err != nil {
+		return err
 	}
-	slices.SortFunc(points, byID)
-	return s.checkPoints(points, slices.Sorted(maps.Keys(s.points)))
+	return s.checkPoints(page.Points, []uint64{1, 2})
 }
 
 func byID(a, b clusterapi.Point) int { return a.ID.Compare(b.ID) }
@@ -204,23 +196,6 @@ func (s *scratch) tryAudit(ctx context.Context) error {
 		return nil
 	}
 	return err
-}
-
-// tryPartialSnapshots copies a shard as the follower does: first whole, and then only its changes.
-func (s *scratch) tryPartialSnapshots(ctx context.Context) error {
-	if err := s.awaitIndex(ctx); err != nil {
-		return err
-	}
-	if err := standby.CopyReplica(ctx, s.peer, s.source, s.target, false); err != nil {
-		return err
-	}
-	if err := s.change(ctx); err != nil {
-		return err
-	}
-	if err := standby.CopyReplica(ctx, s.peer, s.source, s.target, true); err != nil {
-		return err
-	}
-	return s.checkReplica(ctx, s.target)
 }
 
 // tryQueue makes sure that a replica which was written to does not look idle, or a backup would keep an old snapshot.

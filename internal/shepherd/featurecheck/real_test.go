@@ -131,13 +131,12 @@ func TestABrokenRouteFailsTheFeaturesThatNeedIt(t *testing.T) {
 		"scroll":         {"/shards/0/points/scroll", nothing, "comparisons search-tuning backups restores standby incremental log", ""},
 		"retrieve":       {"/shards/0/points$", `{"result":[]}`, "comparisons", ""},
 		"count":          {"/shards/0/points/count", nothing, "backups restores", ""},
-		"stream":         {"/shards/0/snapshot$", emptyTar, "backups", "restores power-loss"},
+		"stream":         {"/shards/0/snapshot$", emptyTar, "backups standby", "restores power-loss"},
 		"refusal":        {"POST .*-keyed/points", `{"result":[]}`, "lone-writes", ""},
-		"upload":         {"/snapshots/upload", nothing, "restores incremental log", ""},
-		"manifest":       {"/partial/manifest", nothing, "standby", ""},
-		"create partial": {"/partial/create", emptyTar, "standby incremental log", ""},
-		"the WAL":        {"GET .*/snapshots/", emptyTar, "log", ""},
-		"apply partial":  {"/partial/recover", nothing, "standby", ""},
+		"upload":         {"/snapshots/upload", nothing, "restores standby incremental log", ""},
+		"manifest":       {"/partial/manifest", nothing, "changes", ""},
+		"create partial": {"/partial/create", emptyTar, "incremental log", ""},
+		"the WAL":        {"GET .*/snapshots/", emptyTar, "changes log", ""},
 		"audit":          {"/audit/logs", `{"result":[]}`, "audit", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -166,7 +165,7 @@ func TestTendChecksAVersionUntilItKnowsAndThenNeverAgain(t *testing.T) {
 	k := start()
 	for _, busy := range []fault{
 		{"PUT /collections/.*-target$", http.StatusInternalServerError, "Waiting for consensus operation commit failed"},
-		{"/partial/create", http.StatusServiceUnavailable, ""},
+		{"/snapshots/upload", http.StatusServiceUnavailable, ""},
 	} {
 		f.fault.Store(&busy)
 		problems, err := k.Reconcile(t.Context())
@@ -181,7 +180,7 @@ func TestTendChecksAVersionUntilItKnowsAndThenNeverAgain(t *testing.T) {
 		k.notBefore = time.Time{}
 	}
 
-	f.fault.Store(&fault{"/partial/create", http.StatusNotFound, ""})
+	f.fault.Store(&fault{"/snapshots/upload", http.StatusNotFound, ""})
 	problems, err := k.Reconcile(t.Context())
 	require.NoError(t, err)
 	require.Len(t, problems, 1)

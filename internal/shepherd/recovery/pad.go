@@ -12,7 +12,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 )
 
@@ -40,9 +39,9 @@ type padFacts struct {
 	// shards counts those of the shard key on all peers: a filter goes to each.
 	shards int
 	// doubtful counts the pod's Dead replicas of these shards that may have diverged.
-	doubtful          int
-	standby, backedUp bool
-	queue             uint64
+	doubtful int
+	backedUp bool
+	queue    uint64
 	// segmentBytes is the capacity of a segment of the WAL, and retained the number of closed ones that it keeps.
 	segmentBytes, retained int
 	maxRequest             int
@@ -64,8 +63,6 @@ func (f padFacts) forbid() error {
 	switch {
 	case slices.ContainsFunc(f.versions, func(version string) bool { return serverversion.Parse(version) != readVersion }):
 		return fmt.Errorf("only Qdrant %s gets pads, and the servers are %s", readVersion, strings.Join(f.versions, ", "))
-	case f.standby:
-		return errors.New("the collection is a standby, to which only its follower may write")
 	case f.shards > mostTogether:
 		return fmt.Errorf("the pad would go to %d shards, which is more than %d", f.shards, mostTogether)
 	case f.doubtful > 0:
@@ -160,7 +157,6 @@ func (r *recoverer) lookBeforePad(ctx context.Context, peers *peers, collection 
 	err := r.Server.EachConfig(ctx, func(name string, config clusterapi.Object) {
 		if name == collection {
 			wal := config.Child("wal_config")
-			facts.standby = marks.IsFollowed(config)
 			facts.segmentBytes, facts.retained = collectionconfig.Number(wal["wal_capacity_mb"])<<20, collectionconfig.Number(wal["wal_retain_closed"])
 		}
 	})

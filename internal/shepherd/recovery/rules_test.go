@@ -101,7 +101,6 @@ func TestWhenAPadIsForbidden(t *testing.T) {
 		"a long log for backups":  {change: func(f *padFacts) { f.backedUp, f.retained = true, 8 }},
 		"a short log for backups": {func(f *padFacts) { f.backedUp = true }, "the next backup"},
 		"a replica in doubt":      {func(f *padFacts) { f.doubtful = 1 }, "could hide"},
-		"a standby":               {func(f *padFacts) { f.standby = true }, "standby"},
 		"many shards":             {func(f *padFacts) { f.shards = 17 }, "17 shards"},
 		"a long queue":            {func(f *padFacts) { f.queue = 5000 }, "update queues"},
 		"a few small segments":    {func(f *padFacts) { f.segmentBytes = 8 << 20 }, "out of the WAL"},

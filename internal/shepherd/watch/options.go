@@ -104,6 +104,9 @@ type Options struct {
 	// WAL is served on WALListen unless that is empty, with TLS if there are Certificates.
 	WAL       http.Handler
 	WALListen string
+	// Changes is served on ChangesListen in the same way.
+	Changes       http.Handler
+	ChangesListen string
 }
 
 // Defaults of Options.

@@ -8,9 +8,7 @@ import (
 	"os"
 	"path"
 
-	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
-	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/plan"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/start"
 )
@@ -62,19 +60,13 @@ func (w *watcher) lookAfterPowerLoss(ctx context.Context) (powerLoss, error) {
 		paused: asked.set.Paused, room: w.room(),
 		hasClocks: func(name plan.ShardName) bool { return hasClocks(os.DirFS(w.options.Storage), name) },
 	}
-	witness := ""
 	for _, m := range loss.picture.Members {
 		if m.Answers {
-			witness, loss.reported[m.Ordinal] = m.Pod, w.lostPeers.HasReportedBoot(ctx, m.Ordinal)
+			loss.reported[m.Ordinal] = w.lostPeers.HasReportedBoot(ctx, m.Ordinal)
 		}
 	}
 	// After the sidecars, so that the claims have what those have reported.
-	if loss.now, err = w.askForUncleanStarts(ctx); err != nil || witness == "" {
-		return loss, err
-	}
-	err = w.options.Client(witness).EachConfig(ctx, func(_ string, config clusterapi.Object) {
-		loss.standby = loss.standby || marks.IsFollowed(config)
-	})
+	loss.now, err = w.askForUncleanStarts(ctx)
 	return loss, err
 }
 

@@ -25,9 +25,9 @@ type powerLoss struct {
 	// before is as of the pod's last start after a graceful stop, or nil if that is unknown. now is what the claims say.
 	before, now uncleanStarts
 	// reported has the ordinals whose claims tell of the present start of their pods.
-	reported        map[int]bool
-	paused, standby bool
-	room            plan.Room
+	reported map[int]bool
+	paused   bool
+	room     plan.Room
 	// hasClocks reports whether the own replica has any. A replica without them is recovered by a whole copy.
 	hasClocks func(plan.ShardName) bool
 }
@@ -60,9 +60,6 @@ func (l powerLoss) whyNoMarks() string {
 	switch {
 	case l.paused:
 		return "shepherd is paused"
-	// Its follower replaces the segments of each replica, past the write-ahead log that a delta is made of.
-	case l.standby:
-		return "the release is a standby"
 	case !quorum:
 		return "the other peers are no majority: " + whyNoQuorum
 	case l.before == nil:

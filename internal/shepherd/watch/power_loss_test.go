@@ -67,7 +67,6 @@ func TestWhenAPowerLossMarksNothing(t *testing.T) {
 		"one that has not reported":    {func(l *powerLoss) { l.reported[0] = false }, "unknown whether"},
 		"a volume of an older sidecar": {func(l *powerLoss) { l.before = nil }, "has no record"},
 		"paused":                       {func(l *powerLoss) { l.paused = true }, "paused"},
-		"a standby":                    {func(l *powerLoss) { l.standby = true }, "standby"},
 		"over the quota":               {func(l *powerLoss) { l.room.Free = 10 }, "quota"},
 	} {
 		loss := lossOf(2, []clusterapi.ReplicaState{clusterapi.Active, clusterapi.Active, clusterapi.Active}, 2)

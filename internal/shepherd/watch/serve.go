@@ -111,6 +111,9 @@ func (w *watcher) serve(ctx context.Context) (*servers, error) {
 	if w.options.WALListen != "" {
 		endpoints = append(endpoints, endpoint{address: w.options.WALListen, handler: w.options.WAL, tls: w.options.Certificates.serving()})
 	}
+	if w.options.ChangesListen != "" {
+		endpoints = append(endpoints, endpoint{address: w.options.ChangesListen, handler: w.options.Changes, tls: w.options.Certificates.serving()})
+	}
 	s := &servers{failed: make(chan error, len(endpoints))}
 	for _, one := range endpoints {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", one.address)

@@ -62,6 +62,8 @@ func (c *Cluster) answer(w http.ResponseWriter, request Request) {
 		http.Error(w, "it is not loaded", http.StatusInternalServerError)
 	case strings.HasSuffix(r.route, "/snapshot"), strings.HasSuffix(r.route, "/partial/create"):
 		writeSnapshot(w, r.replica.Content)
+	case r.route == "POST "+clusterapi.LogIDsPath:
+		c.answerLogIDs(w, request)
 	case strings.HasPrefix(r.route, "GET ") && strings.Contains(r.route, "/snapshots"):
 		c.answerForSnapshots(w, request)
 	default:
@@ -84,6 +86,8 @@ func (c *Cluster) read(r call) (result any, isRead bool) {
 		return c.cluster(r.Peer), true
 	case "GET /cluster/metadata/keys/*":
 		return c.Metadata[r.name], true
+	case "GET " + clusterapi.LogEndsPath:
+		return c.logEnds(r.Peer), true
 	case "GET /telemetry":
 		return c.telemetry(r.Peer), true
 	case "GET /collections":
@@ -174,8 +178,11 @@ func (s *Shard) telemetry(peer clusterapi.PeerID) object {
 	report := object{"id": s.ID, "key": s.Key, "replicate_states": states}
 	if own := s.Replicas[peer]; own != nil {
 		queue := object{"length": own.Queued, "op_num": own.Version}
-		report["local"] = object{"status": own.Status, "num_points": len(own.IDs), "update_queue": queue}
-		report["partial_snapshot"] = object{"is_recovering": own.Recovering}
+		local := object{"status": own.Status, "num_points": len(own.IDs), "update_queue": queue}
+		if own.Status == "green" {
+			local["optimizations"] = object{"log": []any{}}
+		}
+		report["local"] = local
 	}
 	return report
 }
@@ -243,6 +250,9 @@ var contentInSnapshot = regexp.MustCompile(`\{"segment_id"[^}]*\}`)
 func (c *Cluster) change(r call) {
 	var body clusterapi.Object
 	_ = json.Unmarshal([]byte(r.Body), &body) // some bodies are no objects
+	if !strings.Contains(r.route, "/points") && !strings.Contains(r.route, "/snapshot") {
+		c.Commit++
+	}
 	switch r.route {
 	case "PUT /cluster/metadata/keys/*":
 		var text string
@@ -259,11 +269,28 @@ func (c *Cluster) change(r call) {
 	case "PATCH /collections/*":
 		maps.Copy(r.collection.Metadata(), body.Child("metadata"))
 		maps.DeleteFunc(r.collection.Metadata(), func(_ string, value any) bool { return value == nil })
+	case "PUT /collections/*/points":
+		r.collection.addIDs(r.Body)
 	case "POST /collections/*/points/delete":
 		r.collection.deleteIDs(r.Body)
-	case "POST /collections/*/shards/*/snapshot/partial/recover", "POST /collections/*/shards/*/snapshots/upload":
+	case "POST /collections/*/shards/*/snapshots/upload":
 		r.replica.Content = Content{}
 		_ = json.Unmarshal([]byte(contentInSnapshot.FindString(r.Body)), &r.replica.Content)
+	}
+}
+
+func (c *Collection) addIDs(body string) {
+	var request struct{ Points []struct{ ID int } }
+	if json.Unmarshal([]byte(body), &request) != nil {
+		return // replicas have no UUIDs
+	}
+	for _, replica := range c.Shards[0].Replicas {
+		ids := slices.Clone(replica.IDs)
+		for _, point := range request.Points {
+			ids = append(ids, point.ID)
+		}
+		slices.Sort(ids)
+		replica.IDs = slices.Compact(ids)
 	}
 }
 
@@ -272,7 +299,7 @@ func (c *Collection) deleteIDs(body string) {
 	_ = json.Unmarshal([]byte(body), &request) // replicas have no UUIDs
 	for _, shard := range c.Shards {
 		for _, replica := range shard.Replicas {
-			replica.IDs = slices.DeleteFunc(replica.IDs, func(id int) bool { return slices.Contains(request.Points, id) })
+			replica.IDs = slices.DeleteFunc(slices.Clone(replica.IDs), func(id int) bool { return slices.Contains(request.Points, id) })
 		}
 	}
 }

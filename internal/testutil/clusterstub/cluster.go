@@ -69,9 +69,9 @@ type Replica struct {
 	// Content is what a snapshot carries.
 	Content
 	// Payload is that of each of its points in a scroll.
-	Payload    clusterapi.Object
-	Queued     int
-	Recovering bool
+	Payload clusterapi.Object
+	Queued  int
+	Log
 }
 
 // Content is the data of a replica.

@@ -462,6 +462,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_red_replicas", `, collection="words"`, "_x20 1x69")},
 		silent: []string{tend("shepherd_red_replicas", `, collection="words"`, "1x3 stale")},
 	},
+	"ShepherdPrimarySteppedDown": {
+		fires:  []string{tend("shepherd_standby_stepped_down", "", "0x20 1x69")},
+		silent: []string{tend("shepherd_standby_stepped_down", "", "0x90")},
+	},
 	"ShepherdGraphsLackLinks": {
 		fires:  []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x90")},
 		silent: []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x30 stale")},

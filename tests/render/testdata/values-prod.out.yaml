@@ -87,6 +87,7 @@ data:
       storage_path: /qdrant/storage
       wal:
         wal_capacity_mb: 32
+        wal_retain_closed: 8
         wal_segments_ahead: 0
     telemetry_disabled: true
   # Both, because a container that restarts mounts the present content, also in a pod from before shepherd was turned on or
@@ -1656,6 +1657,18 @@ spec:
         for: 1m
         labels:
           severity: warning
+      - alert: ShepherdPrimarySteppedDown
+        annotations:
+          description: It serves reads, but gets none of the other region's writes.
+          runbook: Move the clients to the other region, and let this one rejoin. If the
+            promotion was a mistake, run /shepherd standby reclaim --yes.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPrimarySteppedDown.md
+          summary: This primary refuses writes, because the other region was promoted
+        expr: max by (namespace, job) (shepherd_standby_stepped_down{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: critical
       - alert: ShepherdCollectionRed
         annotations:
           description: An optimizer or an update has failed on {{ $value }} replicas.
@@ -3427,7 +3440,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 80a6235b507ec8c635e45dcf918c27ca5f5607f7d33694e5d38ff0a8a22a6f4f
+        checksum/config: e2e9d3f6a0f149a0f44811200cd2e33539171d48f4080756e7fcbccb8811e49e
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3531,6 +3544,7 @@ spec:
             - {name: SHEPHERD_PRESTOP, value: "10s"}
             - {name: SHEPHERD_AUDIT_DIRECTORY, value: /qdrant/storage/audit}
             - {name: SHEPHERD_AUDIT_SHIP, value: "false"}
+            - {name: SHEPHERD_CHANGES_LISTEN, value: ":6342"}
             - {name: SHEPHERD_FENCE_AFTER, value: 5s}
             - {name: SHEPHERD_SERVER_FILES, value: /qdrant/init}
             - {name: SHEPHERD_FENCE_ALONE_FOR, value: 19s}
@@ -3539,6 +3553,7 @@ spec:
           ports:
             - {name: watch, containerPort: 6337, protocol: TCP}
             - {name: shepherd, containerPort: 6338, protocol: TCP}
+            - {name: changes, containerPort: 6342, protocol: TCP}
           startupProbe:
             httpGet: {path: /healthz, port: watch}
             periodSeconds: 1

@@ -15,8 +15,8 @@ Usage: {{ include "qdrant.podAnnotations" (dict "root" . "proxy" true) | fromJso
 {{- define "qdrant.podAnnotations" -}}
 {{- $v := .root.Values -}}
 {{- $wal := include "qdrant.backup.log" .root | empty | ternary list (list 6340) -}}
-{{- $inbound := concat (list 6335 6336 6337 6338) $wal | join "," -}}
-{{- $outbound := concat (empty .proxy | ternary (list 6333) list) (list 6335 6337 6338) $wal $v.networkPolicy.apiServerPorts | toStrings | uniq | join "," -}}
+{{- $inbound := concat (list 6335 6336 6337 6338 6342) $wal | join "," -}}
+{{- $outbound := concat (empty .proxy | ternary (list 6333) (list 6342)) (list 6335 6337 6338) $wal $v.networkPolicy.apiServerPorts | toStrings | uniq | join "," -}}
 {{- $meshes := dict
   "istio" (dict
     "sidecar.istio.io/nativeSidecar" "true"

@@ -51,7 +51,7 @@ spec:
       initContainers:
       {{- end }}
       {{- if $gated }}
-        {{- include "qdrant.standby.gate" . | nindent 8 }}
+        {{- include "qdrant.standby.gate" . | trim | nindent 8 }}
       {{- end }}
       {{- if include "qdrant.proxy.measured" . }}
         {{- include "qdrant.proxy.metricsContainer" . | nindent 8 }}
@@ -129,6 +129,13 @@ spec:
           emptyDir: {}
         {{- with and $gated (include "qdrant.shepherd.peerVolumes" .) }}
         {{- . | trim | nindent 8 }}
+        {{- end }}
+        {{- with and (include "qdrant.standby.stepsDown" .) (include "qdrant.standby.sourceFiles" .) }}
+        - name: follow
+          projected:
+            defaultMode: 0444
+            sources:
+              {{- . | trim | nindent 14 }}
         {{- end }}
         {{- if include "qdrant.proxy.tls.shared" . }}
         - name: tls

@@ -47,4 +47,10 @@ spec:
               {{- include "qdrant.selectorLabels" . | nindent 14 }}
       ports:
         {{- include "qdrant.networkPolicy.clientPorts" $ | nindent 8 }}
+        {{- if .Values.standby.role }}
+        - {port: 6342, protocol: TCP}
+        {{- end }}
+    {{- if include "qdrant.standby.stepsDown" . }}
+    {{- include "qdrant.standby.sourceEgress" . | nindent 4 }}
+    {{- end }}
 {{- end }}

@@ -65,6 +65,15 @@ spec:
         - {port: 6340, protocol: TCP}
     {{- end }}
     {{- end }}
+    {{- if $.Values.standby.role }}
+    # The ids in the WAL, for the follower of the other region.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "qdrant.proxy.selectorLabels" $ | nindent 14 }}
+      ports:
+        - {port: 6342, protocol: TCP}
+    {{- end }}
     {{- if eq (include "qdrant.slo.via" $) "servers" }}
     {{- include "qdrant.slo.ingress" $ | nindent 4 }}
     {{- end }}

@@ -172,6 +172,8 @@ StatefulSet is refused.
     {{- if include "qdrant.backup.log" . }}
     - {name: SHEPHERD_WAL_LISTEN, value: ":6340"}
     {{- end }}
+    {{- /* Also without a standby.role, so that setting one restarts no server. */}}
+    - {name: SHEPHERD_CHANGES_LISTEN, value: ":6342"}
     {{- if include "qdrant.fences" . }}
     - {name: SHEPHERD_FENCE_AFTER, value: {{ int .Values.fence.afterSeconds }}s}
     - {name: SHEPHERD_SERVER_FILES, value: /qdrant/init}
@@ -196,6 +198,7 @@ StatefulSet is refused.
     {{- if include "qdrant.backup.log" . }}
     - {name: wal, containerPort: 6340, protocol: TCP}
     {{- end }}
+    - {name: changes, containerPort: 6342, protocol: TCP}
   startupProbe:
     httpGet: {path: /healthz, port: watch}
     periodSeconds: 1

@@ -26,23 +26,19 @@ spec:
             {{- include "qdrant.shepherd.env" . | nindent 12 }}
             - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
             - {name: SHEPHERD_PEERS, value: {{ include "qdrant.peers" . | max 1 | quote }}}
+            {{- include "qdrant.standby.sourceEnv" . | nindent 12 }}
+            {{- with .Values.cluster.grpcTimeoutMs }}
+            - {name: SHEPHERD_WRITE_TIMEOUT, value: {{ int . }}ms}
+            {{- end }}
             {{- with .Values.standby }}
-            - {name: SHEPHERD_SOURCE, value: {{ .source | quote }}}
             - {name: SHEPHERD_INTERVAL, value: {{ include "qdrant.duration" .interval }}}
             - {name: SHEPHERD_PATIENCE, value: {{ include "qdrant.duration" .patience }}}
-            - {name: SHEPHERD_RPO, value: {{ include "qdrant.duration" .rpo }}}
-            - {name: SHEPHERD_DELETES_RPO, value: {{ include "qdrant.duration" .deletesRpo }}}
+            - {name: SHEPHERD_RPO, value: {{ include "qdrant.duration" (include "qdrant.standby.rpo" $) }}}
             {{- with .serverVersions }}
             - {name: SHEPHERD_SERVER_VERSIONS, value: {{ join "," . | quote }}}
             {{- end }}
             {{- with .maxBytesPerSecond }}
             - {name: SHEPHERD_MAX_RATE, value: {{ . | quote }}}
-            {{- end }}
-            {{- if .caConfigMap }}
-            - {name: SHEPHERD_SOURCE_CA_FILE, value: /qdrant/follow/ca.crt}
-            {{- end }}
-            {{- if .existingSecret }}
-            - {name: SHEPHERD_SOURCE_API_KEY_FILE, value: /qdrant/follow/api-key}
             {{- end }}
             {{- end }}
             {{- if include "qdrant.declarations" . }}
@@ -82,15 +78,8 @@ spec:
           projected:
             defaultMode: 0444
             sources:
-              {{- with .Values.standby.caConfigMap }}
-              - configMap:
-                  name: {{ . | quote }}
-                  items: [{key: ca.crt, path: ca.crt}]
-              {{- end }}
-              {{- with .Values.standby.existingSecret }}
-              - secret:
-                  name: {{ . | quote }}
-                  items: [{key: api-key, path: api-key}]
+              {{- with include "qdrant.standby.sourceFiles" . }}
+              {{- . | trim | nindent 14 }}
               {{- end }}
               {{- if include "qdrant.declarations" . }}
               - configMap:

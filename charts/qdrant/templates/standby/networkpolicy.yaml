@@ -19,13 +19,5 @@ spec:
   egress:
     {{- include "qdrant.commonEgress" . | nindent 4 }}
     {{- include "qdrant.shepherd.serverEgress" . | nindent 4 }}
-    # A policy sees the port of the proxy's pod if the primary is in the same network.
-    - ports:
-        {{- range list (include "qdrant.standby.sourcePort" .) "6333" | uniq }}
-        - {port: {{ . }}, protocol: TCP}
-        {{- end }}
-      {{- with .Values.standby.egress }}
-      to:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- include "qdrant.standby.sourceEgress" . | nindent 4 }}
 {{- end }}

@@ -15,7 +15,7 @@
 {{- $wrong = append $wrong "standby.source: a standby needs a primary; set the address of its proxy, such as https://qdrant.eu.example.com:6333" -}}
 {{- end -}}
 {{- $interval := include "qdrant.milliseconds" $v.standby.interval | int64 -}}
-{{- if or (eq $interval 0) (ge $interval (include "qdrant.milliseconds" $v.standby.rpo | int64)) -}}
+{{- if or (eq $interval 0) (ge $interval (include "qdrant.milliseconds" (include "qdrant.standby.rpo" .) | int64)) -}}
 {{- $wrong = append $wrong "standby.interval: a copy ages for this time and a cycle; set a positive time below standby.rpo" -}}
 {{- end -}}
 {{- end -}}

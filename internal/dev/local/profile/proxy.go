@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
@@ -91,6 +92,23 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 }
 
 var podAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
+
+// Pod has the addresses of a server's REST API and of its sidecar's routes for a follower.
+type Pod struct{ REST, Changes string }
+
+var sidecarAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:` + wal.ChangesPort)
+
+// WithPods returns a configuration of the proxy whose paths /peers/ORDINAL/ lead to some pods.
+func WithPods(config string, pods ...Pod) string {
+	var servers, sidecars string
+	for ordinal, pod := range pods {
+		servers += fmt.Sprintf("%d %s; ", ordinal, pod.REST)
+		sidecars += fmt.Sprintf("%d %s; ", ordinal, pod.Changes)
+	}
+	config = sidecarAddress.ReplaceAllLiteralString(podAddress.ReplaceAllLiteralString(config, "${pod_rest}"), "${pod_changes}")
+	maps := fmt.Sprintf("map $ordinal $pod_rest { %s}\nmap $ordinal $pod_changes { %s}", servers, sidecars)
+	return strings.Replace(config, "include /tmp/resolver.conf;", maps, 1)
+}
 
 // inTurn replaces each mention of a Service by the next of some servers.
 func inTurn(config, service string, servers []Addresses) string {

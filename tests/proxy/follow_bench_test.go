@@ -1,0 +1,265 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/prometheus/procfs"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/stat"
+)
+
+var (
+	followPoints = flag.Int("follow-points", 100_000, "points of BenchmarkFollow")
+	followFor    = flag.Duration("follow-for", 2*time.Minute, "how long BenchmarkFollow measures 20 changes a second")
+)
+
+const followDimensions, payloadBytes = 384, 300
+
+// application writes to the primary, and finds out how long each new point takes to reach the standby.
+type application struct {
+	b       *testing.B
+	primary *primaryRegion
+	data    wordvectors.Data
+	// added and deleted count points, and changed their bytes.
+	added, deleted, changed atomic.Int64
+
+	mu sync.Mutex
+	// pending are the acknowledged new points that the standby lacks, the oldest first.
+	pending []acknowledged
+}
+
+type acknowledged struct {
+	id clusterapi.PointID
+	at time.Time
+}
+
+func (a *application) upsert(ids ...int) {
+	var points []clusterapi.Object
+	for _, id := range ids {
+		text := make([]byte, payloadBytes-20)
+		for i := range text {
+			text[i] = "etaoin shrdlu"[rand.IntN(13)]
+		}
+		vector := a.data.Base.Vectors[rand.IntN(a.data.Base.Len())]
+		points = append(points, clusterapi.Object{"id": id, "vector": vector, "payload": clusterapi.Object{"text": string(text), "tenant": id % 20}})
+	}
+	assert.NoError(a.b, a.primary.peers[0].Upsert(a.b.Context(), "docs", points...))
+	a.changed.Add(int64(len(ids) * (8 + 4*followDimensions + payloadBytes)))
+}
+
+// old returns ids from the half that is never deleted.
+func old(n int) (ids []int) {
+	for range n {
+		ids = append(ids, *followPoints/2+rand.IntN(*followPoints/2))
+	}
+	return ids
+}
+
+// insert writes some points, and two new ones.
+func (a *application) insert(others ...int) {
+	id := *followPoints + int(a.added.Add(2))
+	a.upsert(append(others, id-1, id)...)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pending = append(a.pending, acknowledged{clusterapi.NumID(uint64(id)), time.Now()})
+}
+
+// change changes two points. Of five requests, two insert, one overwrites, one sets a field, and one deletes.
+func (a *application) change(turn int) {
+	switch ctx := a.b.Context(); turn % 5 {
+	case 0:
+		a.upsert(old(2)...)
+	case 1:
+		filter := clusterapi.Object{"must": []clusterapi.Object{{"has_id": old(2)}}}
+		assert.NoError(a.b, a.primary.peers[0].SetPayloadOfMatching(ctx, "docs", nil, filter, clusterapi.Object{"revision": turn}))
+		a.changed.Add(2 * 28)
+	case 2:
+		id := uint64(a.deleted.Add(2))
+		assert.NoError(a.b, a.primary.peers[0].DeletePoints(ctx, "docs", nil, []clusterapi.PointID{{Num: id - 1}, {Num: id}}))
+		a.changed.Add(2 * 8)
+	default:
+		a.insert()
+	}
+}
+
+// lag returns the age of the oldest new point that a peer of the standby lacks.
+func (a *application) lag(standby *clusterapi.Client) time.Duration {
+	a.mu.Lock()
+	asked := slices.Clone(a.pending)
+	a.mu.Unlock()
+	var ids []clusterapi.PointID
+	for _, point := range asked {
+		ids = append(ids, point.id)
+	}
+	now, present := time.Now(), map[clusterapi.PointID]bool{}
+	for shard := range clusterapi.ShardID(3) {
+		points, _ := standby.RetrieveReplica(a.b.Context(), "docs", shard, append(ids, clusterapi.PointID{}), false) // it fails during a snapshot
+		for _, point := range points {
+			present[point.ID] = true
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pending = slices.DeleteFunc(a.pending, func(point acknowledged) bool { return present[point.id] })
+	if len(a.pending) == 0 {
+		return 0
+	}
+	return max(0, now.Sub(a.pending[0].at))
+}
+
+// window is what a load has cost.
+type window struct {
+	medianLag, mostLag, bytesPerByte, primaryCPU, standbyCPU, p95, changesPerSecond float64
+}
+
+func cpuOf(b *testing.B, pids []int) (seconds float64) {
+	b.Helper()
+	for _, pid := range pids {
+		process, err := procfs.NewProc(pid)
+		require.NoError(b, err)
+		used, err := process.Stat()
+		require.NoError(b, err)
+		seconds += used.CPUTime()
+	}
+	return seconds
+}
+
+func (r region) pids() (pids []int) {
+	for _, server := range r.Servers {
+		pids = append(pids, server.PID())
+	}
+	return pids
+}
+
+// measure sends ten writes and ten searches a second. to has no servers without a follower.
+func (a *application) measure(to region, d time.Duration, write func(turn int)) window {
+	p := a.primary
+	pids := slices.Concat(p.pids(), p.sidecars)
+	for _, worker := range p.proxy.Workers() {
+		pids = append(pids, worker.PID)
+	}
+	var standbyPIDs []int
+	if to.Cluster != nil {
+		standbyPIDs = to.pids()
+	}
+	began, bytes, changed, cpu, standbyCPU := time.Now(), p.bytes.Load(), a.changed.Load(), cpuOf(a.b, pids), cpuOf(a.b, standbyPIDs)
+	var running sync.WaitGroup
+	var turns atomic.Int64
+	every := func(interval time.Duration, do func()) {
+		running.Go(func() {
+			for tick := time.Tick(interval); time.Since(began) < d; <-tick {
+				do()
+			}
+		})
+	}
+	// Several writers keep the rate although a request takes longer than its turn.
+	for writer := range 5 {
+		<-time.After(time.Duration(min(writer, 1)) * 100 * time.Millisecond)
+		every(500*time.Millisecond, func() { write(int(turns.Add(1))) })
+	}
+	var latencies, lags []float64
+	every(100*time.Millisecond, func() {
+		sent := time.Now()
+		_, err := p.peers[1].Query(a.b.Context(), "docs", clusterapi.Object{"query": a.data.Queries.Vectors[rand.IntN(a.data.Queries.Len())]})
+		assert.NoError(a.b, err)
+		latencies = append(latencies, stat.Milliseconds(time.Since(sent)))
+	})
+	if to.Cluster != nil {
+		every(250*time.Millisecond, func() { lags = append(lags, a.lag(to.peers[0]).Seconds()) })
+	}
+	running.Wait()
+	took := time.Since(began).Seconds()
+	w := window{
+		bytesPerByte: float64(p.bytes.Load()-bytes) / float64(a.changed.Load()-changed), changesPerSecond: float64(turns.Load()) / took,
+		primaryCPU: 100 * (cpuOf(a.b, pids) - cpu) / took, standbyCPU: 100 * (cpuOf(a.b, standbyPIDs) - standbyCPU) / took,
+	}
+	slices.Sort(latencies)
+	w.p95 = stat.Percentile(latencies, 95)
+	for to.Cluster != nil && len(a.pending) > 0 {
+		<-time.After(250 * time.Millisecond)
+		w.mostLag = max(w.mostLag, a.lag(to.peers[0]).Seconds())
+	}
+	slices.Sort(lags)
+	if len(lags) > 0 {
+		w.medianLag, w.mostLag = stat.Percentile(lags, 50), max(w.mostLag, lags[len(lags)-1])
+	}
+	a.pending = nil
+	return w
+}
+
+func (r region) awaitIdle(b *testing.B) {
+	b.Helper()
+	atLength(b, "the optimizers", func(ctx context.Context) error {
+		count, err := r.peers[0].CountOptimizations(ctx, "docs")
+		if count.Running > 0 {
+			return errors.New("they work")
+		}
+		return err
+	})
+}
+
+// BenchmarkFollow runs this follower and that of the last release with their defaults, one after the other.
+func BenchmarkFollow(b *testing.B) {
+	p, ctx := startPrimary(b, 3), b.Context()
+	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
+	a := &application{b: b, primary: p, data: wordvectors.Clustered(*followPoints, followDimensions)}
+	require.NoError(b, p.peers[0].CreateCollection(ctx, "docs", clusterapi.Object{"vectors": clusterapi.Object{"size": followDimensions, "distance": "Cosine"}}))
+	require.NoError(b, p.AwaitActive(ctx, "docs", 3))
+	ids := make([]int, *followPoints)
+	for id := range ids {
+		ids[id] = id
+	}
+	for batch := range slices.Chunk(ids, 1000) {
+		a.upsert(batch...)
+	}
+	p.awaitIdle(b)
+	built, err := p.peers[0].Collection(ctx, "docs")
+	require.NoError(b, err)
+	require.Greater(b, built.IndexedVectors, *followPoints*3/4)
+
+	report := func(name string, points int, w window) {
+		fmt.Printf("%s, %.0f changes a second: lag %.1f s, at most %.1f; %.1f bytes for each changed one; CPU of the primary %.1f %%, of the standby %.1f %%; p95 %.1f ms\n",
+			name, float64(points)*w.changesPerSecond, w.medianLag, w.mostLag, w.bytesPerByte, w.primaryCPU, w.standbyCPU, w.p95)
+	}
+	report("no follower", 2, a.measure(region{}, *followFor/2, a.change))
+	steady := map[string]window{}
+	for _, name := range []string{"this", lastRelease} {
+		p.awaitIdle(b)
+		to := p.startRegion(b, 3)
+		f := p.follow(b, shepherds[name], to)
+		f.awaitCopy()
+		to.awaitIdle(b)
+		// The first partial snapshot under writes is smaller than all later ones.
+		a.measure(to, time.Minute, a.change)
+		steady[name] = a.measure(to, *followFor, a.change)
+		report(name, 2, steady[name])
+		burst := a.measure(to, 20*time.Second, func(int) { a.insert(old(98)...) })
+		report(name, 100, burst)
+		if name == "this" {
+			b.ReportMetric(burst.mostLag, "burst-lag-s")
+			f.awaitCopy()
+			p.requireEqual(b, to, 3)
+		}
+		f.end()
+		to.Close()
+	}
+	ours, earlier := steady["this"], steady[lastRelease]
+	b.ReportMetric(ours.mostLag, "lag-s")
+	b.ReportMetric(ours.bytesPerByte, "bytes/byte")
+	b.ReportMetric(ours.bytesPerByte/earlier.bytesPerByte, "bytes-ratio")
+	b.ReportMetric(ours.primaryCPU/earlier.primaryCPU, "cpu-ratio")
+	b.ReportMetric(ours.p95/earlier.p95, "p95-ratio")
+}
