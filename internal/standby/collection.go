@@ -28,6 +28,9 @@ type collection struct {
 	// indexes are the primary's, and indexesOf the raft commit for which they hold.
 	indexes   object
 	indexesOf uint64
+	// copiedIndexes are the standby's, and copiedFor the digest of the schema in its mark when they were read.
+	copiedIndexes object
+	copiedFor     string
 
 	mu     sync.Mutex
 	shards map[clusterapi.ShardID]*shard

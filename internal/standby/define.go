@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
@@ -154,17 +155,23 @@ func (d *definer) primaryIndexes(ctx context.Context) (object, error) {
 	if d.copied.indexesOf == d.primary.Commit && !d.final {
 		return d.copied.indexes, nil
 	}
-	err := holding(ctx, d.describing, func() error {
-		ctx, cancel := context.WithTimeout(ctx, askTimeout)
-		defer cancel()
-		want, err := d.primary.Leader.Definition(ctx, d.copied.name)
-		d.copied.indexes, d.copied.indexesOf = want.Indexes, 0
-		return err
-	})
+	indexes, err := d.readIndexes(ctx, d.primary.Leader)
+	d.copied.indexes, d.copied.indexesOf = indexes, 0
 	if err == nil && d.primary.settled {
 		d.copied.indexesOf = d.primary.Commit
 	}
-	return d.copied.indexes, err
+	return indexes, err
+}
+
+func (d *definer) readIndexes(ctx context.Context, peer *clusterapi.Client) (indexes object, err error) {
+	err = holding(ctx, d.describing, func() error {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		definition, err := peer.Definition(ctx, d.copied.name)
+		indexes = definition.Indexes
+		return err
+	})
+	return indexes, err
 }
 
 // defineSchema creates and deletes payload indexes and named vectors.
@@ -297,18 +304,28 @@ func (d *definer) reportDropped(ctx context.Context) {
 	if d.postponed {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	have, err := d.standby.Leader.Definition(ctx, name)
+	indexes, err := d.standbyIndexes(ctx)
 	if err != nil {
 		// A description fails while a shard is away, which that shard reports. The last result stays.
 		return
 	}
 	// Unlike a description, the telemetry has the exact numbers.
-	have.Config = d.onStandby().Config
+	have := clusterapi.Definition{Config: d.onStandby().Config, Indexes: indexes}
 	dropped := strings.Join(droppedSettings(have, d.onPrimary().Config, d.copied.indexes), ", ")
 	changed := d.board.setDropped(name, dropped)
 	if changed && dropped != "" {
 		d.Log.WarnContext(ctx, "the copy of collection "+name+" lacks settings of the primary: "+dropped, logfield.Collection(name))
 	}
+}
+
+// standbyIndexes asks only after the follower has changed them.
+func (d *definer) standbyIndexes(ctx context.Context) (_ object, err error) {
+	mark, _ := marks.FollowedOf(d.onStandby().Config)
+	if d.copied.copiedFor != mark.Schema {
+		if d.copied.copiedIndexes, err = d.readIndexes(ctx, d.standby.Leader); err != nil {
+			return nil, err
+		}
+		d.copied.copiedFor = mark.Schema
+	}
+	return d.copied.copiedIndexes, nil
 }

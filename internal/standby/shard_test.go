@@ -103,7 +103,11 @@ func TestIdleShardsCostNoRequests(t *testing.T) {
 		assert.Equal(s.t, map[string]int{"GET /cluster": 3}, onStandby)
 		assert.Zero(s.t, s.age())
 
+		s.from.Version, s.to.Version = "1.19.2", "1.19.2"
 		s.mature()
+		onPrimary, onStandby = requests(s.from), requests(s.to)
+		s.mature()
+		assert.Zero(s.t, onPrimary["GET /collections/d"]+onStandby["GET /collections/d"], "nor does a new observation with an untested version")
 		s.restart()
 		s.from.Away[1] = true
 		require.Error(s.t, s.Cycle(s.t.Context()))

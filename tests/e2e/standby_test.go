@@ -122,6 +122,7 @@ func TestStandby(t *testing.T) {
 		since, err := time.Parse(time.RFC3339, printed[1])
 		require.NoError(t, err)
 		x.JudgeRestored(ctx, r.standby.peers(t), since, time.Now()).RequireNoLostWrites(t)
+		awaitWrites(t, r.primary, true) // it cannot know yet
 		mend()
 	})
 	step(t, "the old primary steps down, also with a new proxy", func() {
@@ -212,14 +213,14 @@ func (d *deployment) admitOtherRegion(t *testing.T) {
 	require.NoError(t, err)
 }
 
-// cut also replaces the follower, because a policy leaves open connections alone.
+// cut also replaces the follower and the proxy beside it, because a policy leaves open connections alone.
 func (r *regions) cut(t *testing.T) (mend func()) {
 	t.Helper()
 	c := r.primary.cluster
 	for _, d := range []*deployment{r.primary, r.standby} {
 		require.NoError(t, c.NetworkingV1().NetworkPolicies(d.namespace).Delete(t.Context(), "link", metav1.DeleteOptions{}))
 	}
-	require.NoError(t, c.CoreV1().Pods(r.standby.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "app=qdrant-follow"}))
+	require.NoError(t, c.CoreV1().Pods(r.standby.namespace).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "app in (qdrant-follow,qdrant-proxy)"}))
 	r.await(t, "the cut", func(s standby.Status) bool { return strings.Contains(s.Problem, "observing the primary") })
 	return func() {
 		r.primary.admitOtherRegion(t)

@@ -144,13 +144,18 @@ func (r region) pids() (pids []int) {
 	return pids
 }
 
-// measure sends ten writes and ten searches a second. to has no servers without a follower.
-func (a *application) measure(to region, d time.Duration, write func(turn int)) window {
-	p := a.primary
+func (p *primaryRegion) allPIDs() []int {
 	pids := slices.Concat(p.pids(), p.sidecars)
 	for _, worker := range p.proxy.Workers() {
 		pids = append(pids, worker.PID)
 	}
+	return pids
+}
+
+// measure sends ten writes and ten searches a second. to has no servers without a follower.
+func (a *application) measure(to region, d time.Duration, write func(turn int)) window {
+	p := a.primary
+	pids := p.allPIDs()
 	var standbyPIDs []int
 	if to.Cluster != nil {
 		standbyPIDs = to.pids()
@@ -262,4 +267,33 @@ func BenchmarkFollow(b *testing.B) {
 	b.ReportMetric(ours.bytesPerByte/earlier.bytesPerByte, "bytes-ratio")
 	b.ReportMetric(ours.primaryCPU/earlier.primaryCPU, "cpu-ratio")
 	b.ReportMetric(ours.p95/earlier.p95, "p95-ratio")
+}
+
+// BenchmarkIdleStandby follows 100 collections of three shards on one server, to which nobody writes.
+func BenchmarkIdleStandby(b *testing.B) {
+	p, ctx, shepherd := startPrimary(b, 1), b.Context(), buildShepherd(b, "")
+	for i := range 100 {
+		name := fmt.Sprint("c", i)
+		require.NoError(b, p.peers[0].CreateCollection(ctx, name, clusterapi.Object{
+			"vectors": clusterapi.Object{"size": 1, "distance": "Dot"}, "shard_number": 3, "replication_factor": 1, "write_consistency_factor": 1,
+		}))
+		require.NoError(b, p.peers[0].Upsert(ctx, name, clusterapi.Object{"id": 1, "vector": []int{1}}))
+	}
+	const d = time.Minute
+	cost := func(pids []int) (bytesPerSecond, cpu float64) {
+		bytes, seconds := p.bytes.Load(), cpuOf(b, pids)
+		<-time.After(d)
+		return float64(p.bytes.Load()-bytes) / d.Seconds(), 100 * (cpuOf(b, pids) - seconds) / d.Seconds()
+	}
+	_, alone := cost(p.allPIDs())
+	began := time.Now()
+	f := p.follow(b, shepherd, p.startRegion(b, 1))
+	f.awaitCopy()
+	b.ReportMetric(time.Since(began).Seconds(), "first-copy-s")
+	own := cpuOf(b, []int{f.Process.Process.Pid})
+	bytes, followed := cost(p.allPIDs())
+	b.ReportMetric(bytes, "bytes/s")
+	b.ReportMetric(alone, "primary-alone-%")
+	b.ReportMetric(followed, "primary-%")
+	b.ReportMetric(100*(cpuOf(b, []int{f.Process.Process.Pid})-own)/d.Seconds(), "follower-%")
 }
