@@ -30,6 +30,8 @@ type Revision struct {
 	Signature string    `json:"signature"`
 	Writes    time.Time `json:"writes,omitzero"`
 	Deletes   time.Time `json:"deletes,omitzero"`
+	// Received is when its snapshot had arrived.
+	Received time.Time `json:"received,omitzero"`
 }
 
 // Newest returns the loaded replicas with the latest points in order, and what they have. known is false if the record

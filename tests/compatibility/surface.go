@@ -51,7 +51,7 @@ var declarations = []struct {
 	// A name, and then its help.
 	{"metric", "client_golang/prometheus", regexp.MustCompile(`\.go$`), regexp.MustCompile(`"(?:shepherd_)?([a-z_]+)",\s*(?:Help:\s*)?"[A-Z0-9]\w* `)},
 	{"json vector", "", regexp.MustCompile(`^client/internal/command/.*\.go$`), jsonField},
-	{"json shepherd", "", regexp.MustCompile(`^internal/(shepherd|backup|compare|features|marks|standby)/.*\.go$`), jsonField},
+	{"json shepherd", "", regexp.MustCompile(`^internal/((shepherd|backup|compare|features|marks|standby)/.*|clusterapi/log)\.go$`), jsonField},
 }
 
 var jsonField = regexp.MustCompile(`json:"(\w+)`)

@@ -147,6 +147,7 @@ func TestShepherdInThePod(t *testing.T) {
 			assert.Nil(t, watch.ReadinessProbe, "the server's asks for both")
 			assert.Equal(t, []corev1.ContainerPort{
 				{Name: "watch", ContainerPort: 6337, Protocol: "TCP"}, {Name: "shepherd", ContainerPort: 6338, Protocol: "TCP"},
+				{Name: "changes", ContainerPort: 6342, Protocol: corev1.ProtocolTCP},
 			}, watch.Ports)
 		}},
 		"TLS of the server is not the sidecar's": {values: withShepherd + `tls: {mode: strict, existingSecret: s}`, want: func(t *testing.T, o chart.Objects) {

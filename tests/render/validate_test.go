@@ -40,7 +40,7 @@ var mistakes = map[string]refusal{
 	"an empty auth section":            {values: "auth:\n  # revision: 2\n", live: []metav1.Object{chart.LiveStatefulSet(chart.Fullname, 3)}, want: []string{"auth: the section is empty"}},
 	"a token without a key or rights":  {values: `auth: {tokens: {shop: {}}}`, want: []string{"auth.tokens: are signed", "auth.tokens.shop.collections: is empty"}},
 	"a token that cannot be delivered": {values: `{shepherd: {tend: {dryRun: true}}, auth: {tokens: {My_App: {lifetime: 5m}}}}`, want: []string{"auth.tokens.My_App: ", "auth.tokens.My_App.lifetime: ", "shepherd.tend.dryRun: "}},
-	"a standby without a proxy":        {values: `{standby: {role: standby, interval: 5m, serverVersions: [1.19.0]}, image: {tag: v1.18.3-unprivileged}}`, want: []string{"standby.role", "standby.source", "standby.interval", "standby.serverVersions"}},
+	"a standby without a proxy":        {values: `{standby: {role: standby, interval: 5m, rpo: 5m, serverVersions: [1.19.0]}, image: {tag: v1.18.3-unprivileged}}`, want: []string{"standby.role", "standby.source", "standby.interval", "standby.serverVersions"}},
 	"incomplete objectives":            {values: `{slo: {collections: {a: {ef: 64}, b: {latency: {under: 5ms}}}}, auth: {tokens: {slo-probe: {revision: 1}}}}`, want: []string{"slo.collections: ", "slo.collections.a: has no objective", "slo.collections.b.latency: ", "auth.tokens.slo-probe: is the token"}},
 	"no certificate to share":          {values: `proxy: {enabled: true, tls: {shareServerCertificate: true}}`, want: []string{"proxy.tls.shareServerCertificate: "}},
 	"shipping without an audit log":    {values: `audit: {ship: {enabled: true}}`, want: []string{"audit.ship.enabled: "}},

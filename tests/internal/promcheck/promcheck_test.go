@@ -100,7 +100,7 @@ func TestSelectorsHaveThePlaceholders(t *testing.T) {
 // the values of labels.
 func TestShepherdExportsWhatIsAlertedOn(t *testing.T) {
 	var source strings.Builder
-	for _, name := range []string{"tend", "decide", "indexing", "expiry", "periodic", "audit", "watch", "topology", "proxymetrics", "trust", "job", "volumesnapshot", "featurecheck", "searchtuning", "../features"} {
+	for _, name := range []string{"tend", "decide", "indexing", "expiry", "periodic", "audit", "watch", "topology", "proxymetrics", "trust", "job", "volumesnapshot", "featurecheck", "searchtuning", "command", "../features"} {
 		for _, file := range glob(t, filepath.Join("../../../internal/shepherd", name, "*.go")) {
 			content, err := os.ReadFile(file)
 			require.NoError(t, err)
