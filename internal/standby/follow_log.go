@@ -108,9 +108,11 @@ func (j *job) copyEntries(ctx context.Context, peer peerID, end position) (until
 	if err != nil {
 		return 0, err
 	}
-	if !shown.lastInDoubt && shown.until < j.needed {
+	// A log that has become shorter was replaced, which the next request finds.
+	if !shown.lastInDoubt && shown.until < min(j.needed, end.Index) {
 		return 0, errors.New("waiting for the queued writes of another replica of the primary")
 	}
+	j.needed = 0
 	if err := j.copyRange(ctx, peer, shown.until, true); err != nil {
 		return 0, err
 	}

@@ -132,6 +132,15 @@ func TestAnotherReplicaCostsNoWholeCopy(t *testing.T) {
 			s.requireNone(overwrites)
 		})
 	}
+	play(t, "one that is replaced by a shorter log later is not awaited", func(s *scene) {
+		s.mature()
+		s.from.Commit++
+		s.original().Replica(1).State = clusterapi.Dead
+		s.catchUp()
+		s.replace(2, 1, 2, 3)
+		s.catchUp()
+		s.requireCopied(1, 2, 3)
+	})
 	play(t, "one that lags does not set the copy back", func(s *scene) {
 		s.mature()
 		s.write()
