@@ -24,7 +24,7 @@ type metrics struct {
 
 func newMetrics(o Options) metrics {
 	m := metrics{
-		bytes: prometheus.NewCounter(prometheus.CounterOpts{Name: "shepherd_standby_received_bytes_total", Help: "Bytes of points from the primary, and of snapshots as compressed."}),
+		bytes: prometheus.NewCounter(prometheus.CounterOpts{Name: "shepherd_standby_received_bytes_total", Help: "Bytes from the primary: of points before their compression, and of snapshots after it."}),
 		audits: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "shepherd_standby_audits_total", Help: "Comparisons of a page of points with the primary, by result: passed, different or failed.",
 		}, []string{"result"}),

@@ -52,6 +52,7 @@ const (
 
 // ThroughProxy returns the cluster behind the proxy of a release with a standby.role.
 func ThroughProxy(url string, client *http.Client) clusterclient.Cluster {
+	client = &http.Client{Timeout: client.Timeout, Transport: compressingPoints{cmp.Or(client.Transport, http.DefaultTransport)}}
 	peer := func(ordinal string) *clusterapi.Client {
 		return clusterapi.NewWithHTTP(strings.TrimRight(url, "/")+"/peers/"+ordinal, "", client)
 	}
@@ -62,6 +63,17 @@ func ThroughProxy(url string, client *http.Client) clusterclient.Cluster {
 			return peer(pod[strings.LastIndex(pod, "-")+1:])
 		},
 	}
+}
+
+// compressingPoints lets Go ask for gzip, which halves the bytes of points between the regions. Within one it does not pay.
+type compressingPoints struct{ http.RoundTripper }
+
+func (c compressingPoints) RoundTrip(request *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(request.URL.Path, "/points/scroll") {
+		request = request.Clone(request.Context())
+		request.Header.Del("Accept-Encoding")
+	}
+	return c.RoundTripper.RoundTrip(request)
 }
 
 // observation is what a majority of a cluster's peers report.

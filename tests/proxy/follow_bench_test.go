@@ -216,7 +216,8 @@ func (r region) awaitIdle(b *testing.B) {
 	})
 }
 
-// BenchmarkFollow runs this follower and that of the last release with their defaults, one after the other.
+// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost of the
+// earlier one depends on the segments, so it gets the collection as it was built.
 func BenchmarkFollow(b *testing.B) {
 	p, ctx := startPrimary(b, 3), b.Context()
 	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
@@ -241,19 +242,20 @@ func BenchmarkFollow(b *testing.B) {
 	}
 	report("no follower", 2, a.measure(region{}, *followFor/2, a.change))
 	steady := map[string]window{}
-	for _, name := range []string{"this", lastRelease} {
+	for _, name := range []string{lastRelease, "this"} {
 		p.awaitIdle(b)
 		to := p.startRegion(b, 3)
 		f := p.follow(b, shepherds[name], to)
 		f.awaitCopy()
 		to.awaitIdle(b)
-		// The first partial snapshot under writes is smaller than all later ones.
-		a.measure(to, time.Minute, a.change)
+		if name == lastRelease {
+			a.measure(to, time.Minute, a.change) // its first snapshot under writes is smaller than the later ones
+		}
 		steady[name] = a.measure(to, *followFor, a.change)
 		report(name, 2, steady[name])
-		burst := a.measure(to, 20*time.Second, func(int) { a.insert(old(98)...) })
-		report(name, 100, burst)
 		if name == "this" {
+			burst := a.measure(to, 20*time.Second, func(int) { a.insert(old(98)...) })
+			report(name, 100, burst)
 			b.ReportMetric(burst.mostLag, "burst-lag-s")
 			f.awaitCopy()
 			p.requireEqual(b, to, 3)

@@ -128,11 +128,11 @@ var releaseRows = []row{
 		{
 			id: 69, title: "Age of the copies", unit: "s", anyRange: true,
 			about:   "What a forced promotion would lose. A collection without a complete copy has no line.",
-			queries: []query{{"{{collection}} {{kind}}", `shepherd_standby_age_seconds{SHEPHERD}`}},
+			queries: []query{{"{{collection}}", `max by (namespace, collection) (shepherd_standby_age_seconds{SHEPHERD})`}},
 		},
 		{
 			id: 70, title: "Received from the primary", unit: "Bps", anyRange: true,
-			about:   "Compressed snapshots.",
+			about:   "Changed points, and whole copies as compressed.",
 			queries: []query{{"{{namespace}}", `rate(shepherd_standby_received_bytes_total{SHEPHERD}[$__rate_interval])`}},
 		},
 		{
@@ -142,7 +142,7 @@ var releaseRows = []row{
 		},
 		{
 			id: 72, title: "Audits", anyRange: true,
-			about:   "Comparisons of a slice with the primary.",
+			about:   "Comparisons of a page of points with the primary.",
 			queries: []query{{"{{result}}", `increase(shepherd_standby_audits_total{SHEPHERD}[$__rate_interval])`}},
 		},
 	}},
