@@ -195,6 +195,9 @@ func TestUpgradeFromBeforeShepherd(t *testing.T) {
 		if autoscaling, ok := values["autoscaling"].(map[string]any); ok {
 			delete(autoscaling, "searchReplicas")
 		}
+		if wal, ok := values["wal"].(map[string]any); ok {
+			delete(wal, "retainClosed")
+		}
 		delete(values["persistence"].(map[string]any), "growth")
 		require.NoError(t, d.install(t, old, values))
 		d.awaitReady(t, s.replicas)
