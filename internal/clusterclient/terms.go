@@ -2,6 +2,8 @@ package clusterclient
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -22,4 +24,15 @@ func ReadTerm(ctx context.Context, peer *clusterapi.Client, key string) (uint64,
 	text, err := peer.Metadata(ctx, key)
 	term, _ := strconv.ParseUint(text, 10, 64) // any other text is no term
 	return term, err
+}
+
+// HighestTerm asks some peers at once for their own term. It fails if none answers.
+func HighestTerm(ctx context.Context, peers []*clusterapi.Client) (uint64, error) {
+	terms, err := ask(ctx, peers, func(peer *clusterapi.Client, ctx context.Context) (uint64, error) {
+		return ReadTerm(ctx, peer, marks.TermKey)
+	})
+	if len(terms) == 0 {
+		return 0, err
+	}
+	return slices.Max(slices.Collect(maps.Values(terms))), nil
 }

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -123,20 +122,11 @@ func quickly(c clusterclient.Cluster) clusterclient.Cluster {
 	return c
 }
 
-// highestTerm asks some peers at once. It fails if none answers.
+// highestTerm waits only briefly for a peer that hangs.
 func highestTerm(ctx context.Context, peers []*clusterapi.Client) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
-	terms, failures := make([]uint64, len(peers)), make([]error, len(peers))
-	var asking sync.WaitGroup
-	for i, peer := range peers {
-		asking.Go(func() { terms[i], failures[i] = clusterclient.ReadTerm(ctx, peer, marks.TermKey) })
-	}
-	asking.Wait()
-	if !slices.Contains(failures, nil) {
-		return 0, failures[0]
-	}
-	return slices.Max(terms), nil
+	return clusterclient.HighestTerm(ctx, peers)
 }
 
 // sight asks the leader, because a peer that lags can still call itself promoted after a rejoin. It reads the term first,
