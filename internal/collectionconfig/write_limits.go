@@ -64,7 +64,7 @@ func WithLimits(config, limits object) object {
 func Split(config object) (harmless, recreating object) {
 	harmless, recreating = object{}, object{}
 	for section, value := range config {
-		if section == "metadata" || section == "strict_mode_config" {
+		if slices.Contains(harmlessSections, section) {
 			harmless[section] = value
 			continue
 		}
