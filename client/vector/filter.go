@@ -165,12 +165,9 @@ func Nested(array string, f Filter) Filter {
 	if f.err != nil {
 		return Filter{err: fmt.Errorf("filter on objects of %s: %w", array, f.err)}
 	}
-	inner := f.proto()
+	inner := &qdrant.Filter{Must: f.must, MustNot: f.mustNot, Should: f.should, MinShould: f.atLeast} // if it is empty, any object will do
 	if filterHasPoints(inner) {
 		return filterInvalid("filter on objects of %s: ids and vectors belong to points, not to objects within them", array)
-	}
-	if inner == nil {
-		inner = &qdrant.Filter{} // any object will do
 	}
 	return filterOne(qdrant.NewNestedFilter(array, inner))
 }
@@ -244,7 +241,19 @@ func (f Filter) proto() *qdrant.Filter {
 	if f.isEmpty() && !f.everything {
 		return nil
 	}
-	return &qdrant.Filter{Must: f.must, MustNot: f.mustNot, Should: f.should, MinShould: f.atLeast}
+	return &qdrant.Filter{Must: f.must, MustNot: eachInAFilter(f.mustNot), Should: f.should, MinShould: f.atLeast}
+}
+
+// eachInAFilter wraps the conditions of an outermost must_not. Qdrant before 1.20 skips one that repeats an indexed condition
+// of must or should, so that a search finds and a delete removes what it excludes. It skips no filter.
+func eachInAFilter(conditions []*qdrant.Condition) []*qdrant.Condition {
+	wrapped := slices.Clone(conditions)
+	for i, c := range wrapped {
+		if c.GetFilter() == nil {
+			wrapped[i] = qdrant.NewFilterAsCondition(&qdrant.Filter{Must: conditions[i : i+1 : i+1]})
+		}
+	}
+	return wrapped
 }
 
 // condition returns the filter as a condition of another filter.

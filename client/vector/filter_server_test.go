@@ -30,6 +30,9 @@ func serverFilters(t *testing.T, client *qdrant.Client) {
 		{"everything", Everything(), func(shop) bool { return true }},
 		{"nothing", Or(), func(shop) bool { return false }},
 		{"not everything", Not(Everything()), func(shop) bool { return false }},
+		// Qdrant before 1.20 skips such a must_not if the field has an index.
+		{"what it excludes", Where("lang").Is("en").And(Not(Where("lang").Is("en"))), func(shop) bool { return false }},
+		{"an alternative that it excludes", Or(Where("lang").Is("en"), Where("lang").Is("fr")).And(Not(Where("lang").Is("en"))), func(s shop) bool { return s.lang == "fr" }},
 		{"not nothing", Not(Or()), func(shop) bool { return true }},
 		{"string", Where("lang").Is("en"), func(s shop) bool { return s.lang == "en" }},
 		{"path", Where("address.city").Is("fr"), func(s shop) bool { return s.lang == "fr" }},

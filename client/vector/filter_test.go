@@ -29,6 +29,7 @@ func TestFilter(t *testing.T) {
 	en, red, old := matchKeyword("lang", "en"), matchKeyword("color", "red"), matchInteger("age", 99)
 	year := 2020
 	var none *int
+	not := func(condition string) string { return ` must_not { filter { must {` + condition + `} } }` }
 	tests := []struct {
 		name   string
 		filter Filter
@@ -84,7 +85,7 @@ func TestFilter(t *testing.T) {
 			exterior { points {} points { lat: 9 } points { lon: 9 } points {} }
 			interiors { points { lat: 1 lon: 1 } points { lat: 2 lon: 1 } points { lat: 1 lon: 2 } points { lat: 1 lon: 1 } } } } }`},
 		{"empty", Where("a.b[0].c[]").Empty(), `must { is_empty { key: "a.b[0].c[]" } }`},
-		{"exists", Where("a").Exists(), `must_not { is_empty { key: "a" } }`},
+		{"exists", Where("a").Exists(), not(`is_empty { key: "a" }`)},
 		{"null", Where(`"my field".x`).Null(), `must { is_null { key: "\"my field\".x" } }`},
 		{"count", Where("tags").Count(1, 3), `must { field { key: "tags" values_count { gte: 1 lte: 3 } } }`},
 		{"count at most", Where("tags").Count(nil, uint(3)), `must { field { key: "tags" values_count { lte: 3 } } }`},
@@ -105,7 +106,7 @@ func TestFilter(t *testing.T) {
 			`must {` + en + `} should {` + red + `} should {` + old + `}`},
 		{"and nests the second or", And(Or(Where("lang").Is("en"), Where("color").Is("red")), Or(Where("age").Is(99), Where("lang").Is("en"))),
 			`should {` + en + `} should {` + red + `} must { filter { should {` + old + `} should {` + en + `} } }`},
-		{"and with not", Where("lang").Is("en").And(Not(Where("color").Is("red"))), `must {` + en + `} must_not {` + red + `}`},
+		{"and with not", Where("lang").Is("en").And(Not(Where("color").Is("red"))), `must {` + en + `}` + not(red)},
 		{"and nests the second at least", And(AtLeast(1, Where("lang").Is("en"), Where("age").Is(99)), AtLeast(1, Where("color").Is("red"), Where("age").Is(99))),
 			`min_should { conditions {` + en + `} conditions {` + old + `} min_count: 1 }
 			must { filter { min_should { conditions {` + red + `} conditions {` + old + `} min_count: 1 } } }`},
@@ -123,13 +124,13 @@ func TestFilter(t *testing.T) {
 			`should { filter { must_not {` + en + `} should {` + red + `} should {` + old + `} } } should {` + old + `}`},
 		{"not of alternatives with an at least", Not(And(Or(Where("color").Is("red"), Where("age").Is(99)), AtLeast(1, Where("lang").Is("en")))),
 			`must_not { filter { min_should { conditions {` + en + `} min_count: 1 } should {` + red + `} should {` + old + `} } }`},
-		{"not", Where("lang").Is("en").Not(), `must_not {` + en + `}`},
+		{"not", Where("lang").Is("en").Not(), not(en)},
 		{"not not", Not(Not(Where("lang").Is("en"))), `must {` + en + `}`},
-		{"not of or", Not(Or(Where("lang").Is("en"), Where("color").Is("red"))), `must_not {` + en + `} must_not {` + red + `}`},
+		{"not of or", Not(Or(Where("lang").Is("en"), Where("color").Is("red"))), not(en) + not(red)},
 		{"not of none of", Not(Not(Or(Where("lang").Is("en"), Where("color").Is("red")))), `should {` + en + `} should {` + red + `}`},
 		{"not of and", Not(And(Where("lang").Is("en"), Where("color").Is("red"))), `must_not { filter { must {` + en + `} must {` + red + `} } }`},
 		{"not of everything", Not(Filter{}), `must { has_id {} }`},
-		{"not of nothing", Not(Or()), `must_not { has_id {} }`},
+		{"not of nothing", Not(Or()), not(`has_id {}`)},
 		{"at least", AtLeast(2, Where("lang").Is("en"), And(Where("color").Is("red"), Where("age").Is(99)), Filter{}),
 			`min_should { conditions {` + en + `} conditions { filter { must {` + red + `} must {` + old + `} } } conditions { filter {} } min_count: 2 }`},
 		{"at least none", AtLeast(0, Where("lang").Is("en")), `<nil>`},
@@ -139,7 +140,7 @@ func TestFilter(t *testing.T) {
 			Must: []*qdrant.Condition{{}, qdrant.NewMatch("lang", "en")}, MustNot: []*qdrant.Condition{qdrant.NewMatch("color", "red")},
 			Should:    []*qdrant.Condition{qdrant.NewMatchInt("age", 99)},
 			MinShould: &qdrant.MinShould{Conditions: []*qdrant.Condition{{}, qdrant.NewMatch("lang", "en")}, MinCount: 1},
-		}), `must {` + en + `} must_not {` + red + `} should {` + old + `} min_should { conditions {` + en + `} min_count: 1 }`},
+		}), `must {` + en + `}` + not(red) + ` should {` + old + `} min_should { conditions {` + en + `} min_count: 1 }`},
 		{"not of a hollow raw", Not(RawFilter(&qdrant.Filter{Must: []*qdrant.Condition{{}}})), `must { has_id {} }`},
 		{"raw condition", RawCondition(qdrant.NewDatetimeRange("at", &qdrant.DatetimeRange{Gt: stamp})),
 			`must { field { key: "at" datetime_range { gt { seconds: 1709206200 nanos: 123456789 } } } }`},

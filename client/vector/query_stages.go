@@ -107,7 +107,7 @@ func prefetchStages(r *qdrant.QueryPoints) []stage {
 	// The server applies the filter of a search to all its prefetches, and leaves out the examples of each in all.
 	filter := r.GetFilter()
 	if examples := examplesOf(r.GetCollectionName(), r); len(examples) > 0 {
-		filter = both(filter, &qdrant.Filter{MustNot: []*qdrant.Condition{qdrant.NewHasID(examples...)}})
+		filter = both(filter, &qdrant.Filter{MustNot: eachInAFilter([]*qdrant.Condition{qdrant.NewHasID(examples...)})})
 	}
 	stages := make([]stage, len(r.GetPrefetch()))
 	r.Prefetch = slices.Clone(r.GetPrefetch()) // Raw may have set a list that other searches use
