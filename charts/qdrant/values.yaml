@@ -1397,8 +1397,11 @@ auth:
   # notices a change of the Secret automatically.
   # @type: string|integer
   revision: ""
-  # -- Require the key between peers too (port 6335). Enable this only when every peer has the key.
-  enforceInternal: false
+  # -- Require the API key between peers too (port 6335). Without a cluster to ask, as under Argo CD, set it to false for
+  # the rollout that turns the key on.
+  # @type: boolean|null
+  # @default: true with an API key, once all running servers have it
+  enforceInternal: null
   # -- A token for each application, in the Secret `FULLNAME-token-NAME` (docs/applications.md). Each has `collections`
   # (read, write or manage, by name), `lifetime`, `revision` and `namespace`. Adding the first token or removing the last
   # restarts the pods. Set a token to null to revoke it.

@@ -56,6 +56,16 @@ allow to change a selector, and the Services would select no pod.
 {{- end }}
 {{- end }}
 
+{{/* The servers' pods that exist, also those of the official chart, as JSON. Empty without a cluster to ask. */}}
+{{- define "qdrant.livePods" -}}
+{{- $name := printf "^%s-[0-9]+$" (include "qdrant.fullname" . | regexQuoteMeta) -}}
+{{- $pods := list -}}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
+{{- if regexMatch $name .metadata.name }}{{ $pods = append $pods (dict "spec" .spec) }}{{ end -}}
+{{- end -}}
+{{- toJson $pods -}}
+{{- end }}
+
 {{/* The configuration of the servers as it is in the cluster. Empty for a new release, or without a cluster to ask. */}}
 {{- define "qdrant.config.live" -}}
 {{- if .Release.IsUpgrade -}}

@@ -30,7 +30,7 @@ data:
       enable_cors: false
       enable_static_content: true
       enable_tls: false
-      enforce_internal_auth: false
+      enforce_internal_auth: true
       grpc_port: 6334
       host: 0.0.0.0
       http_port: 6333
@@ -1027,7 +1027,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: cdeea164e508776661af90c7bfbad1101af9033e5ef6b49ec1d46ba546f16d2c
+        checksum/config: 5fae5cfd95c1feda708166311ca7c8f6ca1097dec48dd016344b61bcbe9144f0
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -30,7 +30,7 @@ data:
       enable_cors: false
       enable_static_content: true
       enable_tls: true
-      enforce_internal_auth: false
+      enforce_internal_auth: true
       grpc_port: 6334
       host: '::'
       http_port: 6333
@@ -459,7 +459,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8f7ee832c0e81d944069b215c4e9f6d9f6122aec6e9761a88af4c83f18874fd0
+        checksum/config: 11f0e970f3a0f1098c2757d543abaf2cb1681aaa7c5e3e18b04eb327a792fe5f
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -36,7 +36,7 @@ data:
       enable_cors: false
       enable_static_content: true
       enable_tls: false
-      enforce_internal_auth: false
+      enforce_internal_auth: true
       grpc_port: 6334
       host: 0.0.0.0
       http_port: 6333
@@ -445,7 +445,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 6966c3aca108d03083d49b63a296586466d01a8162008948dba3b463976a1528
+        checksum/config: efe52f15c022d2f9c0a0b86cf9a4621b09ff43bd9d3b441e94e55363bf8b0e13
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
         prometheus.io/path: /metrics
         prometheus.io/port: "6336"

@@ -129,7 +129,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "service.enable_static_content" $v.server.dashboard)
   (list "service.slow_query_secs" (and (kindIs "invalid" $v.server.slowQuerySecs) $v.searchTuning.enabled $v.shepherd.enabled | ternary 0 $v.server.slowQuerySecs))
   (list "service.enable_tls" $tls)
-  (list "service.enforce_internal_auth" $v.auth.enforceInternal)
+  (list "service.enforce_internal_auth" (include "qdrant.enforcesInternalAuth" . | empty | not))
   (list "tls.cert" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.certKey) nil))
   (list "tls.key" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.keyKey) nil))
   (list "tls.ca_cert" ($tls | ternary (printf "/qdrant/tls/%s" $v.tls.caKey) nil))

@@ -56,8 +56,11 @@
 {{- if and $v.auth.generate $v.auth.existingSecret -}}
 {{- $wrong = append $wrong "auth.generate: conflicts with auth.existingSecret; set only one of them" -}}
 {{- end -}}
-{{- if and $v.auth.enforceInternal (not (include "qdrant.auth.secretName" .)) -}}
+{{- $keyed := include "qdrant.apiKeySource" . -}}
+{{- if and $v.auth.enforceInternal (not $keyed) (not $v.extraEnvFrom) -}}
 {{- $wrong = append $wrong "auth.enforceInternal: requires an API key; set auth.existingSecret or auth.generate" -}}
+{{- else if and (not $keyed) (not $v.extraEnvFrom) (dig "service" "enforce_internal_auth" false $running) (include "qdrant.hasOtherPeers" .) -}}
+{{- $wrong = append $wrong "auth.existingSecret: the running peers would refuse those without the API key; keep the key, or first upgrade with it and auth.enforceInternal=false" -}}
 {{- end -}}
 {{- range $name, $token := include "qdrant.tokens" . | fromJson -}}
 {{- if not (include "qdrant.auth.secretName" $) -}}
@@ -78,10 +81,6 @@
 {{- end -}}
 {{- if and (or $v.audit.ship.enabled $v.audit.maxSize) (not (and $v.audit.enabled $v.shepherd.enabled)) -}}
 {{- $wrong = append $wrong "audit.ship.enabled: it and audit.maxSize need the log and a sidecar; set audit.enabled=true and shepherd.enabled=true" -}}
-{{- end -}}
-{{- $keyed := include "qdrant.auth.secretName" . -}}
-{{- range $v.extraEnv -}}
-{{- if eq (toString .name) "QDRANT__SERVICE__API_KEY" -}}{{- $keyed = true -}}{{- end -}}
 {{- end -}}
 {{- if not $keyed -}}
 {{- range $path, $exposed := dict "loadBalancer.enabled" $v.loadBalancer.enabled "ingress.enabled" $v.ingress.enabled "ingress.grpc.enabled" $v.ingress.grpc.enabled "gateway.httpRoute.enabled" $v.gateway.httpRoute.enabled "gateway.grpcRoute.enabled" $v.gateway.grpcRoute.enabled "service.type" (eq $v.service.type "NodePort") -}}

@@ -19,10 +19,7 @@ new release, without a cluster to ask, or if no image says it.
 {{- range $set := (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- if eq $set.metadata.name $name -}}
 {{- $_ := include "qdrant.podVersion" $set.spec.template | set $running "template" -}}
-{{- $pods := list -}}
-{{- range (lookup "v1" "Pod" $.Release.Namespace "").items -}}
-{{- if regexMatch (printf "^%s-[0-9]+$" (regexQuoteMeta $name)) .metadata.name }}{{ $pods = append $pods . }}{{ end -}}
-{{- end -}}
+{{- $pods := include "qdrant.livePods" $ | fromJsonArray -}}
 {{- $_ := max (len $pods) (int $set.spec.replicas) | set $running "pods" -}}
 {{- range gt (int $set.spec.replicas) 0 | ternary (append $pods $set.spec.template) $pods -}}
 {{- with include "qdrant.podVersion" . -}}

@@ -14,6 +14,9 @@ Qdrant ignores config.{{ . }}. Move it to config.storage.{{ . }}.
 {{- with include "qdrant.raisedMaxTimeout" . }}
 strictMode.maxTimeout is raised to {{ . }}, because peers refuse each other's writes under a limit below cluster.grpcTimeoutMs. Raise it in existing collections too.
 {{- end }}
+{{- if and $v.cluster.enabled (include "qdrant.apiKeySource" .) (not (include "qdrant.enforcesInternalAuth" .)) }}
+port 6335 takes calls without the API key, with which anybody who reaches it can copy all data. When all pods have the key, upgrade with --reset-then-reuse-values --set auth.enforceInternal=true.
+{{- end }}
 {{- include "qdrant.warnings.entrance" . }}
 {{- if $v.proxy.enabled }}{{ include "qdrant.warnings.proxyImage" . }}{{ end }}
 {{- if $v.loadBalancer.enabled }}{{ include "qdrant.warnings.affinity" . }}{{ end }}
