@@ -124,8 +124,17 @@ func (c *Client) DeleteCollection(ctx context.Context, name string) error {
 
 // CreateIndex creates a payload index, and waits for it.
 func (c *Client) CreateIndex(ctx context.Context, collection, field string, schema any) error {
+	return c.putIndex(ctx, collection, field, schema, true)
+}
+
+// StartIndex returns when the consensus has a new payload index. The replicas build it afterwards.
+func (c *Client) StartIndex(ctx context.Context, collection, field string, schema any) error {
+	return c.putIndex(ctx, collection, field, schema, false)
+}
+
+func (c *Client) putIndex(ctx context.Context, collection, field string, schema any, wait bool) error {
 	act := fmt.Sprintf("creating the index of field %s of collection %s", field, collection)
-	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "index")+"?wait=true", Object{"field_name": field, "field_schema": schema})
+	_, err := c.call(ctx, act, http.MethodPut, collectionPath(collection, "index")+fmt.Sprint("?wait=", wait), Object{"field_name": field, "field_schema": schema})
 	return err
 }
 

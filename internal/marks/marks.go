@@ -55,6 +55,9 @@ const SearchTuning = "shepherd-search-tuning-v1"
 // this collection. The value is the name of the collection, so that the key means nothing in a copy with another name.
 func AliasKey(alias string) string { return "shepherd-alias-v1-" + alias }
 
+// AcceptedIndexKey returns the key in the metadata of a collection which says that a user has accepted one of its AddedIndexes.
+func AcceptedIndexKey(field string) string { return "shepherd-accepted-index-v1-" + field }
+
 // RecordKey returns the key of the follower's record of a shard. There is none before the first copy.
 func RecordKey(id clusterapi.ShardID) string { return fmt.Sprintf("%s-%d", Follow, id) }
 

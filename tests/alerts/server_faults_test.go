@@ -36,9 +36,9 @@ var serverFaults = map[string]fault{
 }
 
 // cluster starts servers in cluster mode, which Prometheus scrapes.
-func (r *release) cluster(t *testing.T, n int) *qdrantprocess.Cluster {
+func (r *release) cluster(t *testing.T, n int, env ...string) *qdrantprocess.Cluster {
 	t.Helper()
-	cluster := qdrantprocess.Start(t, n, qdrantprocess.Options{Binary: r.server})
+	cluster := qdrantprocess.Start(t, n, qdrantprocess.Options{Binary: r.server, Env: env})
 	for _, server := range cluster.Servers {
 		r.scrape(t, server.Name, "qdrant", server.URL())
 	}

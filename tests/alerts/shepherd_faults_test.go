@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -31,6 +32,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -66,6 +68,7 @@ var shepherdFaults = map[string]fault{
 	"failing-transfers":            {happen: failingTransfers},
 	"a-transfer-that-hangs":        {alerts: `{ShepherdTransferStuck: {threshold: 5}}`, happen: hangingTransfer},
 	"a-peer-without-a-report":      {happen: noReport},
+	"a-missing-index":              {happen: missingIndex},
 	"a-late-index":                 {alerts: `{ShepherdGraphsLackLinks: {threshold: 5}}`, happen: lateIndex},
 	"nobody-recovers":              {happen: nobodyRecovers},
 	"a-lost-volume":                {happen: lostVolume},
@@ -276,23 +279,43 @@ func collectionWithoutGraph(t *testing.T, r *release) {
 	}, "ShepherdCollectionNotIndexed")
 }
 
-// lateIndex comes after the graph, while the optimizers are off.
-func lateIndex(t *testing.T, r *release) {
-	c := r.cluster(t, 1)
-	peer, words := clusterapi.New(c.Servers[0].URL(), ""), c.Servers[0].URL()+"/collections/words"
+// tunedGraph returns a server, and the URL of a collection whose graph tend knows.
+func tunedGraph(t *testing.T, r *release) (peer *clusterapi.Client, words string) {
+	c := r.cluster(t, 1, "QDRANT__SERVICE__SLOW_QUERY_SECS=0")
+	peer, words = clusterapi.New(c.Servers[0].URL(), ""), c.Servers[0].URL()+"/collections/words"
 	send(t, http.StatusOK, http.MethodPut, words+"?timeout=120", `{"vectors": {"size": 2, "distance": "Dot"}, "optimizers_config": {"indexing_threshold": 1}}`)
 	var points []clusterapi.Object
 	for id := range 2000 {
 		points = append(points, clusterapi.Object{"id": id, "vector": []int{id, 1}})
 	}
 	require.NoError(t, peer.Upsert(t.Context(), "words", points...))
-	r.managedServersWith(t, c, map[string]string{"SHEPHERD_SEARCH_TUNING": "true", "SHEPHERD_TUNE_SEARCHES_EVERY": "1s"})
+	r.managedServersWith(t, c, map[string]string{"SHEPHERD_SEARCH_TUNING": "true", "SHEPHERD_TUNE_SEARCHES_EVERY": "200ms"})
 	eventually(t, "tend's record of the graph", func(ctx context.Context) error {
 		if record, err := peer.Metadata(ctx, "shepherd-search-tuning-v1:words"); !strings.Contains(record, "graphs") {
 			return errors.Join(err, errors.New("it has none"))
 		}
 		return nil
 	})
+	return peer, words
+}
+
+func missingIndex(t *testing.T, r *release) {
+	peer, _ := tunedGraph(t, r)
+	var searching sync.WaitGroup
+	t.Cleanup(searching.Wait)
+	search := clusterapi.Object{"query": 1, "filter": clusterapi.Object{"must": clusterapi.Object{"key": "team", "match": clusterapi.Object{"value": "a"}}}}
+	r.fires(t, func() {
+		searching.Go(func() {
+			for wait.Sleep(t.Context(), time.Second) == nil {
+				_, _ = peer.Query(t.Context(), "words", search) // the alert shows that they have arrived
+			}
+		})
+	}, "ShepherdPayloadIndexMissing")
+}
+
+// lateIndex comes after the graph, while the optimizers are off.
+func lateIndex(t *testing.T, r *release) {
+	peer, words := tunedGraph(t, r)
 	send(t, http.StatusOK, http.MethodPatch, words+"?timeout=120", `{"optimizers_config": {"max_optimization_threads": 0}}`)
 	r.fires(t, func() { require.NoError(t, peer.CreateIndex(t.Context(), "words", "team", "keyword")) }, "ShepherdGraphsLackLinks")
 }

@@ -16,10 +16,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/slo"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
+	"github.com/stretchr/testify/assert"
 )
 
 // TestSearchTuning: Given production's values, and a small graph that is used as that of a large collection is; When searches filter by
-// a field that is indexed after the load; Then they come to find the right hits, and a collection with fewer replicas than pods asks only one.
+// a field that gets its index after the load; Then they come to find the right hits, and a collection with fewer replicas than pods asks only one.
 func TestSearchTuning(t *testing.T) {
 	t.Parallel()
 	d := installShepherd(t, requireCluster(t))
@@ -54,9 +55,12 @@ func TestSearchTuning(t *testing.T) {
 		}))
 	}
 	awaitRecall("a filter that misses hits", func(recall float64) bool { return recall < 0.8 })
-	d.awaitEvent(t, "SearchTuning", name)
-	require.NoError(t, peer.CreateIndex(t.Context(), name, "team", "keyword"))
+	out, said, err := d.command(t.Context(), "create-index", name, "--field=team", "--type=keyword", "--yes")
+	require.NoError(t, err, said)
+	assert.Regexp(t, `filter after: (0\.9[5-9]|1\.0)`, out)
 	awaitRecall("the right hits", func(recall float64) bool { return recall >= 0.95 })
+
+	require.NoError(t, peer.CreateIndex(t.Context(), name, "other", "keyword"))
 	d.awaitEvent(t, "GraphsRebuilding", name)
 
 	require.NoError(t, peer.CreateCollection(t.Context(), "pairs", clusterapi.Object{"replication_factor": 2, "write_consistency_factor": 1}))

@@ -352,6 +352,19 @@ groups:
             /shepherd status names the setting that prevents the graph, and the request that changes it.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdCollectionNotIndexed.md
 
+      - alert: ShepherdPayloadIndexMissing
+        expr: max by (namespace, job, collection, field, command) (shepherd_missing_payload_index{job="shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Searches in collection {{ $labels.collection }} keep filtering by {{ $labels.field }}, which has no index
+          description: >-
+            Without a payload index that fits the filter, they can miss most of the right hits, and get no error.
+          runbook: >-
+            This says what can match differently with the index, and asks: /shepherd {{ $labels.command }}
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPayloadIndexMissing.md
+
       - alert: ShepherdGraphsLackLinks
         expr: time() - min by (namespace, job, collection) (shepherd_late_index_timestamp_seconds{job="shepherd"}) > 3600
         for: 1m

@@ -85,9 +85,12 @@ func Root(version string, process Process) *cobra.Command {
 			cmd("rotate", "Replace the server certificate, and optionally the CA", none, &rotateCertificatesOptions{})))
 	group("Application Commands",
 		cmd("apply", "Create and update the collections and aliases of a values file", none, &applyOptions{}),
+		cmd("create-index COLLECTION", "Create a payload index for a filter, and rebuild the graphs with its links", one, &createIndexOptions{}),
+		cmd("accept-index COLLECTION", "Keep a payload index that an earlier tend has added, and end the warning of status", one, &acceptIndexOptions{}),
 		cmd("rebuild-graphs COLLECTION", "Build the graphs of a collection again, with the links of all its payload indexes", one, &rebuildGraphsOptions{}),
 		cmd("limit-fan-out COLLECTION", "Let a peer ask one replica for each shard that it lacks, so that added pods add searches", one, &limitFanOutOptions{}),
 		cmd("token [NAME]", "Print a token that a values file declares, or wait until the tokens have the new API key", optional, &tokenOptions{}),
+		cmd("removed-tokens", "Print the flags of Helm that revoke the tokens and rights which values files no longer have", none, &removedTokensOptions{}),
 		cmd("expire", "Delete the points that are older than their collection's retention", none, &expireOptions{}),
 		cmd("erase", "Delete the points of one subject, check every replica, and record it for restores", none, &eraseOptions{}))
 	group("Recovery Commands",
@@ -158,7 +161,7 @@ func (p Process) command(use, short string, args cobra.PositionalArgs, o options
 	level := f.String("log-level", "info", "debug, info, warn or error")
 	format := f.String("log-format", "json", "json or text")
 	o.addFlags(f)
-	f.once("collection", "replay", "subject")
+	f.once("collection", "field", "replay", "subject")
 	f.VisitAll(func(flag *pflag.Flag) { f.From(variable(flag.Name), flag.Name) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.Read(p.Env); err != nil {

@@ -70,6 +70,17 @@ the status green speaks for one of each shard. It exits with 1 unless all peers 
 has no queued writes, and is green, grey or without optimizers. A change of a collection need not wait for that.`,
 		`  kubectl shepherd await-optimizers docs`,
 	},
+	"create-index": {
+		`A filter on a field without an index can miss most hits. This checks the room on the servers and the type of all
+values, says what can match differently with the index, and asks. It then creates the index, waits until the graphs
+are rebuilt, and prints the recall before and after. For a declared collection, it prints the values instead.`,
+		`  kubectl shepherd create-index docs --field=team --type=keyword`,
+	},
+	"accept-index": {
+		`Earlier versions of tend added indexes unasked, and status warns of each. This records in the collection's metadata
+that you keep one.`,
+		`  kubectl shepherd accept-index docs --field=team`,
+	},
 	"rebuild-graphs": {
 		`A graph has links only for the payload indexes that are older than it, and filters on others miss hits. This changes
 full_scan_threshold by one, so that the servers build all graphs again while they serve reads and writes. It first
@@ -89,6 +100,11 @@ deletes no collection. In a release, tend does this by itself.`,
 		`Prints the token of an application, signed with the API key. During a key rotation, --wait returns once the
 Secrets of all tokens have the new key.`,
 		`  shepherd token shop --file values.yaml`,
+	},
+	"removed-tokens": {
+		`An upgrade that reuses the values of a release keeps a token or a right that you only delete from your file. This
+reads the output of helm get values -o yaml from standard input, and prints a flag for each that the files lack.`,
+		`  kubectl shepherd removed-tokens -f my-values.yaml < release-values.yaml`,
 	},
 	"expire": {
 		`Deletes the points that are older than the retention of their collection. It refuses to delete more than the

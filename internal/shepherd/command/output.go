@@ -49,6 +49,20 @@ func (s *session) answer() string {
 	return strings.TrimSpace(line)
 }
 
+// confirm asks whether to go on, unless a flag has said so.
+func (s *session) confirm(confirmed bool) error {
+	if confirmed {
+		return nil
+	}
+	if err := s.printf("Type yes to continue: "); err != nil {
+		return err
+	}
+	if s.answer() != "yes" {
+		return errors.New("not confirmed; nothing was changed")
+	}
+	return nil
+}
+
 // visible replaces what a terminal would obey: much of an audit record was sent by clients, also by those that were refused.
 func visible(r rune) rune {
 	if unicode.IsPrint(r) {

@@ -127,12 +127,12 @@ func flagWords(set *pflag.FlagSet, args []string) int {
 func (in *Invocation) route(cmd *cobra.Command) error {
 	path, given := strings.Fields(cmd.CommandPath())[1:], cmd.Flags().Changed
 	is := func(names ...string) bool { return slices.Contains(names, strings.Join(path, " ")) }
-	in.Input = is("accept-loss", "recover-majority", "replace")
+	in.Input = is("accept-loss", "create-index", "recover-majority", "replace")
 	for _, name := range []string{"file", "replay", "identity-file"} {
 		in.Input = in.Input || given(name) && namesInput(cmd.Flag(name).Value)
 	}
 	switch {
-	case given("help") || cmd.Hidden || is("", "version", "bundle", "preflight"):
+	case given("help") || cmd.Hidden || is("", "version", "bundle", "preflight", "removed-tokens"):
 		return nil
 	case cmd.GroupID == chartGroup:
 		return commandline.Usage("the chart runs %s; see kubectl shepherd --help", cmd.Name())

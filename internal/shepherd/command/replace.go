@@ -51,13 +51,8 @@ func (o *replaceOptions) run(ctx context.Context, s *session, args []string) err
 	if err := s.printf("%s", consequences(seen, request)); err != nil {
 		return err
 	}
-	if !o.yes {
-		if err := s.printf("Type yes to continue: "); err != nil {
-			return err
-		}
-		if s.answer() != "yes" {
-			return errors.New("not confirmed; nothing was changed")
-		}
+	if err := s.confirm(o.yes); err != nil {
+		return err
 	}
 	stored := false
 	if err := seen.client.UpdateState(ctx, func(data map[string]string) { stored = request.Store(data, time.Now()) }); err != nil {

@@ -41,7 +41,7 @@ func (a applications) searchTuner(checks *featurecheck.Keeper) periodic.Service 
 		return a.whole(ctx)
 	}
 	var tuner periodic.Reconciler = &searchtuning.Tuner{
-		Scope: a.tuning, Peers: peers, Declared: a.declared.Collections,
+		Scope: a.tuning, Peers: peers, Interval: a.tuneEvery, Declared: a.declared.Collections,
 		Event: a.service.Event, Registerer: a.service.Registerer, Log: a.service.Log,
 	}
 	unused := !a.tuning.Enabled || a.isStandby()
@@ -68,12 +68,12 @@ func (o *tuneCollectionFlags) addFlags(f *flags) {
 // target is the collection of such a command.
 type target struct {
 	searchtuning.Changer
-	name   string
-	config clusterapi.Object
+	name      string
+	described clusterapi.Description
 }
 
-func (o *tuneCollectionFlags) find(ctx context.Context, s *session, name string) (t target, err error) {
-	if t.Peers, err = (&changeFlags{replicaFlags: o.replicaFlags}).peers(s); err != nil {
+func (o *replicaFlags) find(ctx context.Context, s *session, name string) (t target, err error) {
+	if t.Peers, err = (&changeFlags{replicaFlags: *o}).peers(s); err != nil {
 		return t, err
 	}
 	peers, err := t.Peers(ctx)
@@ -83,8 +83,7 @@ func (o *tuneCollectionFlags) find(ctx context.Context, s *session, name string)
 	if t.name, err = findCollection(ctx, peers, name); err != nil {
 		return t, err
 	}
-	described, err := peers.First().Describe(ctx, t.name)
-	t.config = described.Config
+	t.described, err = peers.First().Describe(ctx, t.name)
 	return t, err
 }
 
@@ -112,12 +111,14 @@ type rebuildGraphsOptions struct{ tuneCollectionFlags }
 
 func (o *rebuildGraphsOptions) run(ctx context.Context, s *session, args []string) error {
 	const done = "The servers are rebuilding the graphs of %s. vector verify waits for the end.\n"
-	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error { return t.Rebuild(ctx, t.name, t.config, s.sayWaiting) })
+	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error {
+		return t.Rebuild(ctx, t.name, t.described.Config, s.sayWaiting)
+	})
 }
 
 type limitFanOutOptions struct{ tuneCollectionFlags }
 
 func (o *limitFanOutOptions) run(ctx context.Context, s *session, args []string) error {
 	const done = "A peer now asks one replica for each shard of %s that it lacks.\n"
-	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error { return t.LimitFanOut(ctx, t.name, t.config) })
+	return o.change(ctx, s, args[0], done, func(ctx context.Context, t target) error { return t.LimitFanOut(ctx, t.name, t.described.Config) })
 }

@@ -42,7 +42,7 @@ func newTuned(t *testing.T, servers int) tuned {
 	t.Helper()
 	c := newUntended(t, servers, "QDRANT__SERVICE__SLOW_QUERY_SECS=0")
 	c.release.Env["SHEPHERD_SEARCH_TUNING"] = "true"
-	c.release.Env["SHEPHERD_TUNE_SEARCHES_EVERY"] = "1s"
+	c.release.Env["SHEPHERD_TUNE_SEARCHES_EVERY"] = "200ms"
 	return tuned{c, clusterapi.New(c.URL, "")}
 }
 
@@ -81,6 +81,7 @@ func (c tuned) load(name string, earlyIndexes ...string) {
 	points, vectors := make([]clusterapi.Object, teamPoints), teamVectors()
 	for id := range points {
 		payload := clusterapi.Object{"team": fmt.Sprint("t", id%10), "mixed": "a", "price": float64(id) / 4, "meta": clusterapi.Object{"year": id % 10}}
+		payload["day"], payload["shares"] = fmt.Sprintf("2026-03-%02d", 1+id%28), []clusterapi.Object{{"end": id % 10}, {"end": nil}}
 		points[id] = clusterapi.Object{"id": id, "vector": vectors[id], "payload": payload}
 	}
 	points[teamPoints-1]["payload"].(clusterapi.Object)["mixed"] = 7
@@ -139,8 +140,7 @@ func (c tuned) declare(text string) string {
 func TestFilteredSearchesBecomeRight(t *testing.T) {
 	c := newTuned(t, 2)
 	c.release.Env["SHEPHERD_SEARCH_TUNING_EXCEPT"] = "exempt"
-	c.release.Env["SHEPHERD_FILE"] = c.declare("collections: {declared: {config: {vectors: {size: 16}}}}")
-	for _, name := range []string{"older", "declared", "exempt", "absent", "late"} {
+	for _, name := range []string{"older", "exempt", "absent", "late"} {
 		c.load(name)
 	}
 	c.index("older", "team")
@@ -150,7 +150,7 @@ func TestFilteredSearchesBecomeRight(t *testing.T) {
 	c.load("unseen")
 	c.index("unseen", "team")
 	c.index("late", "team")
-	for _, name := range []string{"older", "declared", "exempt", "absent", "late", "unseen"} {
+	for _, name := range []string{"older", "exempt", "absent", "late", "unseen"} {
 		require.Less(t, c.recall(name, byTeam), 0.8, name)
 	}
 	c.startTend()
@@ -158,10 +158,7 @@ func TestFilteredSearchesBecomeRight(t *testing.T) {
 	for _, name := range []string{"late", "unseen"} {
 		c.awaitRecall(name, byTeam)
 	}
-	const lacks = `, which has no index that fits, so these searches can miss hits: `
-	c.awaitNote(`declared is filtered by "team"` + lacks + `the collection is declared`)
-	c.awaitNote(`absent is filtered by "team"` + lacks + `create one with the field_schema {"type":"keyword"}`)
-	for _, name := range []string{"older", "declared", "exempt", "absent", "early"} {
+	for _, name := range []string{"older", "exempt", "absent", "early"} {
 		assert.Equal(t, threshold, c.threshold(name), name)
 		assert.Equal(t, name == "older" || name == "early", len(c.describe(name).Schema) > 0, name)
 	}
@@ -169,23 +166,6 @@ func TestFilteredSearchesBecomeRight(t *testing.T) {
 	c.run("rebuild-graphs", "older")
 	c.awaitRecall("older", byTeam)
 
-	t.Log("other types, and fields that no index fits")
-	for note, condition := range map[string]string{
-		`"price"` + lacks + `create one with the field_schema {"type":"float"}`:                                   `"key": "price", "range": {"lt": 40}`,
-		`"meta.year"` + lacks + `create one with the field_schema {"lookup":true,"range":false,"type":"integer"}`: `"key": "meta.year", "match": {"value": 3}`,
-		`"mixed"` + lacks + `point 2999 has a value`:                                                              `"key": "mixed", "match": {"value": "a"}`,
-		`"typo"` + lacks + `no point has`:                                                                         `"key": "typo", "match": {"value": "a"}`,
-		`"title"` + lacks + `an index of the type tex`:                                                            `"key": "title", "match": {"text": "a"}`,
-	} {
-		patiently.EventuallyTrue(t, note, func() bool {
-			c.Call(t, "POST", "/collections/absent/points/query", `{"query": 1, "filter": {"must": {`+condition+`}}}`)
-			return strings.Contains(strings.Join(strings.Fields(c.run("status")), " "), note)
-		})
-	}
-	assert.Empty(t, c.describe("absent").Schema, "tend creates no index")
-	c.index("absent", "team")
-	c.awaitRecall("absent", byTeam)
-	assert.NotContains(t, c.run("status"), `absent is filtered by "team"`)
 	assert.Equal(t, threshold+1, c.threshold("late"), "it is rebuilt once")
 }
 

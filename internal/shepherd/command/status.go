@@ -39,6 +39,7 @@ func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, decision)
 	status.DecidedAt = at
 	status.Notes = append(status.Notes, decide.WritesNeedingOnePeer(seen.state, o.defaultConsistency)...)
+	status.Notes = append(status.Notes, addedIndexNotes(ctx, seen)...)
 	status.VolumeSnapshots = o.volumeSnapshotStatus(ctx, s, seen.client)
 	return o.show(s, status)
 }

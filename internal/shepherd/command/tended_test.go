@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 )
@@ -74,10 +74,4 @@ func (c *tended) run(args ...string) string {
 }
 
 // metric returns the value of one of tend's series, or 0.
-func (c *tended) metric(series string) float64 {
-	page, _ := clusterapi.New("http://"+c.metrics, "").Metrics(c.t.Context()) // tend may not listen yet
-	_, rest, _ := strings.Cut(string(page), "\n"+series+" ")
-	text, _, _ := strings.Cut(rest, "\n")
-	value, _ := strconv.ParseFloat(text, 64)
-	return value
-}
+func (c *tended) metric(series string) float64 { return resttest.Metric(c.t, c.metrics, series) }

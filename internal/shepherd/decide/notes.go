@@ -58,6 +58,7 @@ const (
 	NoRoomForSpare         = "NoRoomForSpare"
 	SparesOutgrown         = "SparesOutgrown"
 	WritesNeedAllReplicas  = "WritesNeedAllReplicas"
+	AddedIndex             = "AddedIndex"
 	WritesNeedOnePeer      = "WritesNeedOnePeer"
 	ShardKeyNotPromoted    = "ShardKeyNotPromoted"
 	ShardKeyHasFewReplicas = "ShardKeyHasFewReplicas"

@@ -26,12 +26,21 @@ type Changer struct {
 // Rebuild starts the rebuild of a collection's graphs as soon as that has its full effect. It sends nothing if somebody else has
 // done so since the collection had a configuration. waits receives each new reason.
 func (c Changer) Rebuild(ctx context.Context, name string, since clusterapi.Object, waits func(error)) error {
-	told, woken := "", false
-	return wait.Until(ctx, "the start of the rebuild of collection "+name, wait.Options{Every: lookEvery}, func(ctx context.Context) error {
+	woken := false
+	return waitTelling(ctx, "the start of the rebuild of collection "+name, waits, func(ctx context.Context) error {
 		err := c.tryRebuild(ctx, name, since)
 		if errors.Is(err, errAsleep) && !woken {
 			woken = c.update(ctx, name, collectionconfig.WakeUpdate()) == nil
 		}
+		return err
+	})
+}
+
+// waitTelling passes each new reason to wait on.
+func waitTelling(ctx context.Context, what string, waits func(error), check func(context.Context) error) error {
+	told := ""
+	return wait.Until(ctx, what, wait.Options{Every: lookEvery}, func(ctx context.Context) error {
+		err := check(ctx)
 		if err != nil && err.Error() != told && ctx.Err() == nil {
 			told = err.Error()
 			waits(err)

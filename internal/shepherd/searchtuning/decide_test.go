@@ -2,9 +2,9 @@ package searchtuning
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,22 +15,43 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 )
 
-func TestWhichIndexFitsAField(t *testing.T) {
+func TestWhichIndexServesAFilter(t *testing.T) {
 	t.Parallel()
-	keyword := []string{"keyword"}
-	for want, c := range map[string]candidate{
-		"type:keyword":               {"f", keyword, false, -1, nil},
-		"range:false type:integer":   {"f", []string{"integer"}, false, 2, texts{"other": "bool"}},
-		"type:float":                 {"f", []string{"float", "integer"}, false, -1, nil},
-		"its index does not fit":     {"f", keyword, false, -1, texts{"f": ""}},
-		"the collection is declared": {"f", keyword, true, -1, nil},
-		"text can change":            {"f", []string{"text"}, false, -1, nil},
-		"keyword or text can change": {"f", []string{"keyword", "text"}, false, -1, nil},
-		"datetime can change":        {"f", []string{"datetime"}, false, -1, nil},
-		"max_payload_index_count":    {"f", keyword, false, 0, nil},
+	for proposed, want := range map[string]string{
+		"keyword": "keyword", "integer": "integer", "float integer": "float", "datetime": "datetime", "keyword text": "keyword", "geo": "geo",
+		"bool datetime float geo integer keyword text": "", "sparse": "",
 	} {
-		assert.Contains(t, fmt.Sprint(c.schema()), want)
+		assert.Equal(t, want, typeFor(strings.Fields(proposed)), proposed)
 	}
+}
+
+func description(t *testing.T, text string) (d clusterapi.Description) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal([]byte(text), &d))
+	return d
+}
+
+func TestWhenAFieldMayGetAnIndex(t *testing.T) {
+	t.Parallel()
+	const other = `"payload_schema": {"other": {"data_type": "bool"}}`
+	for described, refusal := range map[string]string{
+		other: "<nil>",
+		other + `, "config": {"strict_mode_config": {"enabled": true, "max_payload_index_count": 2}}`:  "<nil>",
+		other + `, "config": {"strict_mode_config": {"enabled": false, "max_payload_index_count": 1}}`: "<nil>",
+		other + `, "config": {"strict_mode_config": {"enabled": true, "max_payload_index_count": 1}}`:  "max_payload_index_count",
+		`"payload_schema": {"f": {"data_type": "text"}}`:                                               "an index of the type text, which this one would replace",
+		`"config": {"metadata": {"shepherd-restore": "x"}}`:                                            "its restore has not finished",
+	} {
+		assert.Contains(t, fmt.Sprint(checkIndexable(description(t, "{"+described+"}"), "f")), refusal, described)
+	}
+}
+
+func TestWhichAddedIndexesNeedADecision(t *testing.T) {
+	t.Parallel()
+	stored, err := os.ReadFile("../../../tests/compatibility/testdata/formats/added-indexes.json")
+	require.NoError(t, err)
+	assert.Equal(t, texts{"team": "keyword", "year": "integer"}, unaccepted(description(t, string(stored))))
+	assert.Empty(t, unaccepted(description(t, `{"payload_schema": {"team": {"data_type": "keyword"}}}`)))
 }
 
 func TestWhenARebuildMayBegin(t *testing.T) {
@@ -84,21 +105,52 @@ func TestRoom(t *testing.T) {
 	assert.Equal(t, 7, gauge(openMaps, []byte("# HELP process_open_mmaps 1\nqdrant_process_open_mmaps 7\n")))
 }
 
-func TestWrongFiltersKeepNoRightOneOut(t *testing.T) {
+func TestWhenSearchesKeepFilteringByAField(t *testing.T) {
 	t.Parallel()
-	var wishes []*wish
-	add := func(field string) {
-		wishes = withWish(wishes, clusterapi.UnindexedField{Field: field, Types: []string{"keyword"}}, time.Now())
+	team := unindexed{collection: "docs", field: "team"}
+	for name, c := range map[string]struct {
+		periods []int
+		want    bool
+	}{
+		"one search":                     {[]int{1}, false},
+		"a burst at the end of a period": {[]int{1, 2}, false},
+		"steady searches":                {[]int{1, 2, 3}, true},
+		"one every half hour":            {[]int{1, 11, 21}, true},
+		"one every two hours":            {[]int{1, 41, 81}, false},
+		"an hour after the last":         {[]int{1, 2, 3, -24}, false},
+	} {
+		var known []unindexed
+		for _, period := range c.periods {
+			listed := []unindexed{team, team, team} // by three peers
+			if period < 0 {
+				period, listed = -period, nil
+			}
+			known = withPeriod(known, listed, period)
+		}
+		assert.Equal(t, c.want, len(known) == 1 && known[0].periods >= leastPeriods, name)
 	}
-	for i := range 100 {
-		add(fmt.Sprint(i))
-		wishes[len(wishes)-1].indexType = "keyword"
+}
+
+func TestSingleSearchesKeepNoSteadyFilterOut(t *testing.T) {
+	t.Parallel()
+	var known []unindexed
+	for period := 1; period <= 10; period++ {
+		var listed []unindexed
+		for i := range mostListed / 2 {
+			listed = append(listed, unindexed{collection: "docs", field: fmt.Sprint(period, " ", i)})
+		}
+		if period > 10-leastPeriods {
+			listed = append(listed, unindexed{collection: "docs", field: "team"})
+		}
+		known = withPeriod(known, listed, period)
 	}
-	wishes[3].misfit = errors.New("no point has it")
-	add("team")
-	add("team")
-	assert.Len(t, wishes, mostWishes)
-	assert.Equal(t, mostWishes-1, slices.IndexFunc(wishes, func(w *wish) bool { return w.field == "team" }))
+	assert.Len(t, known, mostListed)
+	assert.Equal(t, unindexed{collection: "docs", field: "team", periods: leastPeriods, last: 10}, known[0])
+}
+
+func TestANoteQuotesTheFieldForTheShell(t *testing.T) {
+	t.Parallel()
+	assert.Equal(t, `create-index docs '--field="$(a'"'"'b)"[]'`, commandLine("create-index", "docs", `--field="$(a'b)"[]`))
 }
 
 func TestWhoGetsALimitOnTheFanOut(t *testing.T) {

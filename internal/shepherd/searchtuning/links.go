@@ -10,8 +10,11 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
-// wakeEvery is rare, because each change of a collection makes its next backup begin a new log.
-const wakeEvery = time.Hour
+const (
+	// wakeEvery is rare, because each change of a collection makes its next backup begin a new log.
+	wakeEvery = time.Hour
+	doubtFor  = 24 * time.Hour
+)
 
 // link gives the graphs of a collection the links that they lack.
 func (r *round) link(ctx context.Context, c *collection) {
@@ -34,7 +37,7 @@ func (r *round) link(ctx context.Context, c *collection) {
 func (r *round) doubt(c *collection) {
 	switch {
 	case c.unmeasured == nil:
-	case time.Since(c.Since) > forgetAfter:
+	case time.Since(c.Since) > doubtFor:
 		c.record = c.linked()
 	default:
 		r.warn("the recall of collection %s with filters on %q cannot be measured; if these indexes came after its points, "+

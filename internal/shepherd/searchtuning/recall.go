@@ -41,23 +41,38 @@ func (r recall) lacksLinks() bool {
 	return r.filtered < enoughRecall && r.filtered < r.plain-lossOfMissingLinks
 }
 
-// measure tries filters on the unlinked fields, as an application without search parameters sends them.
+// measure tries filters on the unlinked fields.
 func (c *collection) measure(ctx context.Context, peer *clusterapi.Client) (worst recall, err error) {
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	if c.described, err = peer.Describe(ctx, c.name); err != nil {
 		return worst, err
 	}
-	conditions, err := c.sampleConditions(ctx, peer)
+	unlinked := maps.Clone(c.Indexes)
+	maps.DeleteFunc(unlinked, func(field, _ string) bool { return !slices.Contains(c.Unlinked, field) })
+	m := meter{peer, c.name, c.described, slices.Sorted(maps.Keys(c.Graphs))}
+	conditions, err := m.sampleConditions(ctx, unlinked)
 	if err == nil {
-		conditions, err = c.withoutCommon(ctx, peer, conditions)
+		conditions, err = m.withoutCommon(ctx, conditions)
 	}
 	if err != nil {
 		return worst, err
 	}
+	return m.worst(ctx, conditions)
+}
+
+// meter searches in the graphs of some vectors of a collection, as an application without search parameters does.
+type meter struct {
+	peer      *clusterapi.Client
+	name      string
+	described clusterapi.Description
+	vectors   []string
+}
+
+func (m meter) worst(ctx context.Context, conditions []fieldsample.Condition) (worst recall, err error) {
 	worst.filtered = 1
-	for _, vector := range slices.Sorted(maps.Keys(c.Graphs)) {
-		one, err := c.measureVector(ctx, peer, vector, conditions)
+	for _, vector := range m.vectors {
+		one, err := m.measureVector(ctx, vector, conditions)
 		if err != nil {
 			return worst, err
 		}
@@ -68,20 +83,20 @@ func (c *collection) measure(ctx context.Context, peer *clusterapi.Client) (wors
 	return worst, nil
 }
 
-func (c *collection) measureVector(ctx context.Context, peer *clusterapi.Client, vector string, conditions []fieldsample.Condition) (r recall, err error) {
-	config := c.described.Config
+func (m meter) measureVector(ctx context.Context, vector string, conditions []fieldsample.Condition) (r recall, err error) {
+	config := m.described.Config
 	params := collectionconfig.DenseVectors(config).Child(vector)
-	if 4*c.described.Points*collectionconfig.Number(params["size"]) > mostMeasured || !collectionconfig.StrictMode(config).AllowsExactCount() {
+	if 4*m.described.Points*collectionconfig.Number(params["size"]) > mostMeasured || !collectionconfig.StrictMode(config).AllowsExactCount() {
 		return r, errUnmeasurable
 	}
 	searches := declaration.Objectives{Vector: vector, EF: collectionconfig.DefaultEF(config, vector)}
-	if r.plain, err = slo.Recall(ctx, peer, c.name, c.described, searches, queriesOfFilter); err != nil {
+	if r.plain, err = slo.Recall(ctx, m.peer, m.name, m.described, searches, queriesOfFilter); err != nil {
 		return r, err
 	}
 	r.filtered = 1
 	for _, condition := range conditions {
 		searches.Filter = map[string]any{"must": []any{condition}}
-		one, err := slo.Recall(ctx, peer, c.name, c.described, searches, queriesOfFilter)
+		one, err := slo.Recall(ctx, m.peer, m.name, m.described, searches, queriesOfFilter)
 		if err != nil {
 			return r, fmt.Errorf("measuring a filter on %q: %w", condition["key"], err)
 		}
@@ -91,27 +106,29 @@ func (c *collection) measureVector(ctx context.Context, peer *clusterapi.Client,
 }
 
 // withoutCommon leaves out the filters that can miss hits with an early index too, and so say nothing about its age.
-func (c *collection) withoutCommon(ctx context.Context, peer *clusterapi.Client, all []fieldsample.Condition) (rare []fieldsample.Condition, err error) {
+func (m meter) withoutCommon(ctx context.Context, all []fieldsample.Condition) (rare []fieldsample.Condition, err error) {
 	for _, condition := range all {
-		kept, err := peer.Count(ctx, c.name, clusterapi.Object{"must": condition}, false)
+		kept, err := m.peer.Count(ctx, m.name, clusterapi.Object{"must": condition}, false)
 		if err != nil {
 			return nil, err
 		}
-		if float64(kept) <= mostLinked*float64(c.described.Points) {
+		if float64(kept) <= mostLinked*float64(m.described.Points) {
 			rare = append(rare, condition)
 		}
 	}
 	return rare, nil
 }
 
-func (c *collection) sampleConditions(ctx context.Context, peer *clusterapi.Client) (conditions []fieldsample.Condition, err error) {
+// sampleConditions takes the type of the index of each field.
+func (m meter) sampleConditions(ctx context.Context, types map[string]string) (conditions []fieldsample.Condition, err error) {
 	var roots []string
-	for _, field := range c.Unlinked {
+	fields := slices.Sorted(maps.Keys(types))
+	for _, field := range fields {
 		roots = append(roots, fieldsample.Root(field))
 	}
-	hits, err := peer.Query(ctx, c.name, clusterapi.Object{
+	hits, err := m.peer.Query(ctx, m.name, clusterapi.Object{
 		"query": clusterapi.Object{"sample": "random"}, "with_payload": roots,
-		"limit": collectionconfig.StrictMode(c.described.Config).MostIDs(sampledPayloads),
+		"limit": collectionconfig.StrictMode(m.described.Config).MostIDs(sampledPayloads),
 	})
 	if err != nil {
 		return nil, err
@@ -122,8 +139,8 @@ func (c *collection) sampleConditions(ctx context.Context, peer *clusterapi.Clie
 			return nil, err
 		}
 	}
-	for _, field := range c.Unlinked {
-		conditions = append(conditions, fieldsample.Conditions(field, c.Indexes[field], payloads)...)
+	for _, field := range fields {
+		conditions = append(conditions, fieldsample.Conditions(field, types[field], payloads)...)
 	}
 	return conditions, nil
 }

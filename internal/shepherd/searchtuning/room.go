@@ -23,18 +23,15 @@ type room struct {
 	maps, mostMaps int
 }
 
-// noRoomError needs an operator.
-type noRoomError struct{ error }
-
 func (r room) check(segments int) error {
 	near := func(usage, limit int) bool { return r.limits.Enabled && limit > 0 && usage >= limit-quotaMargin }
 	switch {
 	case near(r.usage.Memory, r.limits.Memory):
-		return noRoomError{errors.New("a server is near its quota of memory; give the pods more")}
+		return errors.New("a server is near its quota of memory; give the pods more")
 	case near(r.usage.Disk, r.limits.Disk):
-		return noRoomError{errors.New("a server is near its quota of disk space; expand the volumes")}
+		return errors.New("a server is near its quota of disk space; expand the volumes")
 	case r.mostMaps > 0 && 4*(r.maps+segments*mapsOfAnIndex) > 3*r.mostMaps:
-		return noRoomError{errors.New("a server would use over three quarters of vm.max_map_count; raise that on the nodes")}
+		return errors.New("a server would use over three quarters of vm.max_map_count; raise that on the nodes")
 	}
 	return nil
 }

@@ -14,95 +14,73 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// A reconciliation reads at most pagesAtOnce pages in all, with a pause after each.
 const (
-	pageSize    = 1000
-	pagesAtOnce = 100
-	pagePause   = 50 * time.Millisecond
+	pageSize = 1000
+	// pagePause leaves the server to its clients.
+	pagePause = 20 * time.Millisecond
 )
 
-// scan reads some fields in all points of a collection. It goes replica by replica, because a scroll of the collection shows only
-// one of the points that have the same id under several shard keys.
-type scan struct {
-	fields []*wish
-	shards []clusterapi.ShardID
-	offset *clusterapi.PointID
-	limit  int
-	// present has the fields that some point has.
-	present map[string]bool
-}
-
-func newScan(fields []*wish, a activity) *scan {
-	return &scan{fields: fields, shards: slices.Sorted(maps.Keys(a.holders)), limit: pageSize, present: map[string]bool{}}
-}
-
-func (s *scan) done() bool { return len(s.shards) == 0 || len(s.fields) == 0 }
-
-// advance reads pages while the budget lasts, and at the end gives each field its verdict.
-func (s *scan) advance(ctx context.Context, cluster survey, name string, budget *int) error {
-	for ; !s.done() && *budget > 0; *budget-- {
-		holder, exists := cluster.collections[name].holders[s.shards[0]]
-		if !exists { // its shard key was deleted
-			s.shards, s.offset = s.shards[1:], nil
-			continue
-		}
-		if err := errors.Join(s.readPage(ctx, cluster.Clients[holder], name), wait.Sleep(ctx, pagePause)); err != nil {
-			return err
+// checkValues reads the field in all points, and returns how many have it. It goes replica by replica, because a scroll of the
+// collection shows only one of the points that have the same id under several shard keys.
+func (x Index) checkValues(ctx context.Context, s survey) (points int, err error) {
+	holders := s.collections[x.Collection].holders
+	for _, shard := range slices.Sorted(maps.Keys(holders)) {
+		err := x.eachPayload(ctx, s.Clients[holders[shard]], shard, func(id clusterapi.PointID, payload map[string]any) error {
+			values := fieldsample.Values(payload, x.Field)
+			points += min(1, len(values))
+			if slices.ContainsFunc(values, func(value any) bool { return !fits(x.Type, value) }) {
+				return fmt.Errorf("point %s has a value that does not fit an index of the type %s, which would change what matches; "+
+					"give all values one type, or choose another --type", id, x.Type)
+			}
+			return nil
+		})
+		if err != nil {
+			return 0, err
 		}
 	}
-	if !s.done() {
-		return nil
+	if points == 0 {
+		return 0, errors.New("no point has that field; correct the filter, or create the index with Qdrant's API if points will get it")
 	}
-	for _, w := range s.fields {
-		w.read = time.Now()
-		if !s.present[w.field] {
-			w.misfit = errors.New("no point has that field; correct the filter")
-		}
-	}
-	return nil
+	return points, nil
 }
 
-func (s *scan) readPage(ctx context.Context, peer *clusterapi.Client, name string) error {
-	request := clusterapi.ScrollRequest{Offset: s.offset, Limit: s.limit}
-	for _, w := range s.fields {
-		request.PayloadFields = append(request.PayloadFields, fieldsample.Root(w.field))
-	}
-	const shareOfMemory = 16 // decoded, a page takes many times its size
-	ctx, cancel := context.WithTimeout(clusterapi.ShareMemory(ctx, shareOfMemory), requestTimeout)
-	defer cancel()
-	page, err := peer.ScrollReplica(ctx, name, s.shards[0], request)
-	if errors.Is(err, clusterapi.ErrTooLarge) && s.limit > 1 {
-		s.limit /= 2
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for _, point := range page.Points {
-		payload, err := decodePayload(point)
+func (x Index) eachPayload(ctx context.Context, peer *clusterapi.Client, shard clusterapi.ShardID, each func(clusterapi.PointID, map[string]any) error) error {
+	request := clusterapi.ScrollRequest{Limit: pageSize, PayloadFields: []string{fieldsample.Root(x.Field)}}
+	for {
+		page, err := x.readPage(ctx, peer, shard, &request)
 		if err != nil {
 			return err
 		}
-		s.fields = slices.DeleteFunc(s.fields, func(w *wish) bool { return !s.check(w, point.ID, payload) })
-	}
-	if s.offset = page.Next; s.offset == nil {
-		s.shards = s.shards[1:]
-	}
-	return nil
-}
-
-// check reports whether the index may still fit the field.
-func (s *scan) check(w *wish, id clusterapi.PointID, payload map[string]any) bool {
-	for _, value := range fieldsample.Values(payload, w.field) {
-		s.present[w.field] = true
-		if !fits(w.indexType, value) {
-			w.read = time.Now()
-			w.misfit = fmt.Errorf("point %s has a value that does not fit a %s index, which would change what matches; "+
-				"give all values one type, or create the index if you agree", id, w.indexType)
-			return false
+		for _, point := range page.Points {
+			payload, err := decodePayload(point)
+			if err != nil {
+				return err
+			}
+			if err := each(point.ID, payload); err != nil {
+				return err
+			}
+		}
+		if page.Next == nil {
+			return nil
+		}
+		request.Offset = page.Next
+		if err := wait.Sleep(ctx, pagePause); err != nil {
+			return err
 		}
 	}
-	return true
+}
+
+// readPage lowers the limit of the request until a page fits into the memory.
+func (x Index) readPage(ctx context.Context, peer *clusterapi.Client, shard clusterapi.ShardID, request *clusterapi.ScrollRequest) (clusterapi.Page, error) {
+	const shareOfMemory = 16 // decoded, a page takes many times its size
+	ctx, cancel := context.WithTimeout(clusterapi.ShareMemory(ctx, shareOfMemory), measureTimeout)
+	defer cancel()
+	for ; ; request.Limit /= 2 {
+		page, err := peer.ScrollReplica(ctx, x.Collection, shard, *request)
+		if !errors.Is(err, clusterapi.ErrTooLarge) || request.Limit == 1 {
+			return page, err
+		}
+	}
 }
 
 func decodePayload(point clusterapi.Point) (payload clusterapi.Object, err error) {

@@ -38,10 +38,13 @@ func (t *Tuner) load(ctx context.Context, peer *clusterapi.Client) error {
 		}
 		loaded[name] = c
 	}
-	t.known, t.begun, t.cleared = loaded, slices.Contains(keys, marks.SearchTuning), time.Now()
+	t.known, t.begun, t.periodBegan = loaded, slices.Contains(keys, marks.SearchTuning), time.Now()
 	t.unlinked = promauto.With(t.Registerer).NewGaugeVec(prometheus.GaugeOpts{
 		Name: "shepherd_late_index_timestamp_seconds", Help: "Since when the graphs of a collection have lacked the links of a payload index.",
 	}, []string{"collection"})
+	t.missing = promauto.With(t.Registerer).NewGaugeVec(prometheus.GaugeOpts{
+		Name: "shepherd_missing_payload_index", Help: "1 for each field by which searches keep filtering without an index, with the command that creates it.",
+	}, []string{"collection", "field", "command"})
 	return nil
 }
 

@@ -21,24 +21,31 @@ import (
 // leastPoints spares the servers the descriptions of many small collections. A filter in a smaller replica is a short scan.
 const leastPoints = 1000
 
-// Interval is the time between two reconciliations.
+// Interval is the default of Tuner.Interval.
 const Interval = 10 * time.Second
 
 // Tuner is a periodic.Reconciler.
 type Tuner struct {
 	Scope
 	Changer
+	// Interval is the time between two reconciliations.
+	Interval   time.Duration
 	Declared   declaration.Section[declaration.Collection]
 	Event      func(ctx context.Context, warning bool, reason, message string) error
 	Registerer prometheus.Registerer
 	Log        *slog.Logger
 
-	unlinked *prometheus.GaugeVec
+	unlinked, missing *prometheus.GaugeVec
 	// known is nil until the records are read.
 	known    map[string]*collection
 	begun    bool
-	cleared  time.Time
 	problems []error
+
+	listed      []unindexed
+	period      int
+	periodBegan time.Time
+	// advised has the labels of the series of missing.
+	advised map[[3]string]bool
 }
 
 // collection is what the tuner knows about one.
@@ -60,12 +67,7 @@ type collection struct {
 	// changedFrom is the configuration before a change that has not shown yet.
 	changedFrom clusterapi.Object
 
-	wishes          []*wish
-	scan            *scan
 	measured, woken time.Time
-	// noRoom is why a further index would not fit into the servers at the time roomChecked.
-	noRoom      error
-	roomChecked time.Time
 	// unmeasured is why the last measurement has failed.
 	unmeasured error
 }
@@ -74,7 +76,7 @@ type collection struct {
 type round struct {
 	*Tuner
 	survey
-	pages, fanOuts int
+	fanOuts int
 	// rebuilding names the one collection that is being rebuilt.
 	rebuilding string
 	notes      []error
@@ -90,10 +92,11 @@ func (t *Tuner) Reconcile(ctx context.Context) ([]error, error) {
 	if err := t.load(ctx, s.First()); err != nil {
 		return nil, err
 	}
-	r := &round{Tuner: t, survey: s, pages: pagesAtOnce}
+	r := &round{Tuner: t, survey: s}
 	err = r.observe(ctx)
 	if t.begun {
-		err = errors.Join(err, t.readIssues(ctx, s))
+		err = errors.Join(err, r.readLists(ctx))
+		r.advise()
 		r.act(ctx)
 	}
 	t.problems = r.notes
@@ -159,8 +162,7 @@ func (r *round) look(ctx context.Context, c *collection) error {
 	}
 	now := sight{c.activity.uuid, graphs, linkedTypes(described.Indexes()), c.activity.optimizing}
 	if c.UUID != now.uuid || !maps.Equal(c.Indexes, now.indexes) {
-		c.wishes, c.scan, c.measured = nil, nil, time.Time{} // the servers list again what is still missing
-		c.reindexed = true
+		c.measured, c.reindexed = time.Time{}, true
 	}
 	c.record = c.after(now, time.Now())
 	if !r.begun {
@@ -195,7 +197,6 @@ func (r *round) act(ctx context.Context) {
 	}
 	for _, c := range covered {
 		if c.described.Config != nil {
-			r.advise(ctx, c)
 			r.link(ctx, c)
 		}
 	}

@@ -466,6 +466,10 @@ var alertCases = map[string]struct {
 		fires:  []string{tend("shepherd_standby_stepped_down", "", "0x20 1x69")},
 		silent: []string{tend("shepherd_standby_stepped_down", "", "0x90")},
 	},
+	"ShepherdPayloadIndexMissing": {
+		fires:  []string{tend("shepherd_missing_payload_index", `, collection="words", field="team", command="create-index words"`, "_x20 1x69")},
+		silent: []string{tend("shepherd_missing_payload_index", `, collection="words", field="team", command="create-index words"`, "1x3 stale")},
+	},
 	"ShepherdGraphsLackLinks": {
 		fires:  []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x90")},
 		silent: []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x30 stale")},

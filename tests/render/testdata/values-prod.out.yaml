@@ -1642,6 +1642,20 @@ spec:
         for: 30m
         labels:
           severity: warning
+      - alert: ShepherdPayloadIndexMissing
+        annotations:
+          description: Without a payload index that fits the filter, they can miss most
+            of the right hits, and get no error.
+          runbook: 'This says what can match differently with the index, and asks: /shepherd
+            {{ $labels.command }}'
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPayloadIndexMissing.md
+          summary: Searches in collection {{ $labels.collection }} keep filtering by {{
+            $labels.field }}, which has no index
+        expr: max by (namespace, job, collection, field, command) (shepherd_missing_payload_index{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 1m
+        labels:
+          severity: warning
       - alert: ShepherdGraphsLackLinks
         annotations:
           description: For {{ $value | humanizeDuration }}, its graphs have lacked the
