@@ -142,7 +142,10 @@ func (i installer) chooseValues(ctx context.Context) (plan, error) {
 		return p, err
 	}
 	p.ignored = preflight.IgnoredParts(p.files...)
-	p.values = withoutStepTag(valuesToInstall(existing, ofFiles), ofFiles)
+	if existing != nil {
+		p.revoked = existing.values.TokensNotIn(ofFiles)
+	}
+	p.values = withoutStepTag(valuesToInstall(existing, ofFiles), ofFiles).Without(p.revoked)
 	p.settings, err = p.values.Settings()
 	return p, err
 }

@@ -183,6 +183,8 @@ type plan struct {
 	steps []preflight.Values
 	// warnings are about the upgrade of Qdrant.
 	warnings []string
+	// revoked are the tokens and rights of the release that the files lack.
+	revoked []preflight.Removal
 	// ignored are the parts of the files that have no effect.
 	ignored []string
 }
@@ -219,6 +221,9 @@ func (p plan) text(o options, cluster kubeContext) string {
 	line("values", strings.Join(append([]string{fmt.Sprintf("those of revision %d", p.existing.Revision)}, p.files...), ", then "))
 	for _, change := range changes(p.existing.values, p.values) {
 		line("changes", change)
+	}
+	for _, removal := range p.revoked {
+		line("REVOKE", removal.String()+", which the files lack")
 	}
 	return text.String()
 }
