@@ -33,7 +33,7 @@ func TestSpareReplicasFailNoWrite(t *testing.T) {
 	points := make([]clusterapi.Object, 3000)
 	for batch := range 10 {
 		for i := range points {
-			points[i] = clusterapi.Object{"id": batch*len(points) + i, "vector": slices.Repeat([]int{i}, 16)}
+			points[i] = clusterapi.Object{"id": 2 + batch*len(points) + i, "vector": slices.Repeat([]int{i}, 16)}
 		}
 		require.NoError(t, r.pods[0].Upsert(t.Context(), "docs", points...))
 	}

@@ -135,16 +135,19 @@ func (r *release) scale(replicas int32) {
 	require.NoError(r.t, err)
 }
 
-func (r *release) awaitEvent(reason string) (message string) {
-	poll.EventuallyTrue(r.t, "the Event "+reason, func() bool {
-		events, err := r.shepherd.API.CoreV1().Events(shepherdtest.Namespace).List(r.t.Context(), metav1.ListOptions{})
-		require.NoError(r.t, err)
-		for _, event := range events.Items {
-			if event.Reason == reason {
-				message = event.Message
-			}
+// event returns the message of one with a reason, or "".
+func (r *release) event(reason string) (message string) {
+	events, err := r.shepherd.API.CoreV1().Events(shepherdtest.Namespace).List(r.t.Context(), metav1.ListOptions{})
+	require.NoError(r.t, err)
+	for _, event := range events.Items {
+		if event.Reason == reason {
+			message = event.Message
 		}
-		return message != ""
-	})
+	}
 	return message
+}
+
+func (r *release) awaitEvent(reason string) string {
+	poll.EventuallyTrue(r.t, "the Event "+reason, func() bool { return r.event(reason) != "" })
+	return r.event(reason)
 }

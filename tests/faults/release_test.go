@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
@@ -81,6 +82,9 @@ type release struct {
 	silentAPI    atomic.Bool
 	pods         []*pod
 	collections  []string
+	tendMetrics  string
+	// hasFirstIDs has the collections in which a ledger writes the ids 0 and 1.
+	hasFirstIDs sync.Map
 }
 
 func startRelease(t testing.TB, s setup) *release {
@@ -170,7 +174,7 @@ func (r *release) dial(ctx context.Context, network, address string) (net.Conn, 
 var tendSettings = []string{
 	"SHEPHERD_SCHEME", "SHEPHERD_INTERVAL", "SHEPHERD_CONFIRM", "SHEPHERD_QUOTAS", "SHEPHERD_STRATEGY",
 	"SHEPHERD_COMPARE_REQUESTS_PER_MINUTE", "SHEPHERD_REPAIR_TRANSFERS", "SHEPHERD_MIN_REPLICATION_FACTOR", "SHEPHERD_SPARE_REPLICAS_UP_TO",
-	"SHEPHERD_DEFAULT_WRITE_CONSISTENCY",
+	"SHEPHERD_DEFAULT_WRITE_CONSISTENCY", "SHEPHERD_SEARCH_TUNING", "SHEPHERD_MOST_PODS",
 }
 
 func (r *release) startTend() {
@@ -178,10 +182,11 @@ func (r *release) startTend() {
 	for _, variable := range slices.DeleteFunc(variables, func(v corev1.EnvVar) bool { return !slices.Contains(tendSettings, v.Name) }) {
 		r.shepherd.Env[variable.Name] = variable.Value
 	}
+	r.tendMetrics = qdrantprocess.FreeAddress(r.t)
 	var running sync.WaitGroup
 	r.t.Cleanup(running.Wait)
 	running.Go(func() {
-		code, log, _ := r.shepherd.RunWith(r.t.Context(), r.dial, "tend", "--metrics-listen=127.0.0.1:0", "--log-format=text")
+		code, log, _ := r.shepherd.RunWith(r.t.Context(), r.dial, "tend", "--metrics-listen", r.tendMetrics, "--log-format=text")
 		assert.Zero(r.t, code)
 		r.showLog("tend", log)
 	})
@@ -235,6 +240,8 @@ func (r *release) startLedger(config ledger.Config, query string, to ...*pod) *l
 		client.URLs = append(client.URLs, p.URL())
 	}
 	config.Stream, config.APIKey, config.StreamSearches = client, apiKey, 1
+	_, taken := r.hasFirstIDs.LoadOrStore(config.Collection, true)
+	config.FirstIDs = !taken
 	l, err := ledger.Start(r.t.Context(), config)
 	require.NoError(r.t, err)
 	r.t.Cleanup(func() { l.Stop() })

@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -54,7 +55,11 @@ func (p *pod) keepWritesInFlight(collection string) (stop func()) {
 
 // grpc needs a release without TLS.
 func (p *pod) grpc() *qdrant.Client {
-	client, err := qdrant.NewClient(&qdrant.Config{Host: p.ip, Port: 6334, APIKey: apiKey, SkipCompatibilityCheck: true})
+	trust := p.release.http.Transport.(*http.Transport).TLSClientConfig.Clone()
+	trust.ServerName = p.host()
+	client, err := qdrant.NewClient(&qdrant.Config{
+		Host: p.ip, Port: 6334, APIKey: apiKey, SkipCompatibilityCheck: true, UseTLS: p.release.scheme() == "https", TLSConfig: trust,
+	})
 	require.NoError(p.t, err)
 	p.t.Cleanup(func() { _ = client.Close() })
 	return client

@@ -118,28 +118,38 @@ func (l *Ledger) judgeOnce(ctx context.Context, writes []Write, peers []Peer) Ve
 	return verdict
 }
 
-// scroll reads all ids of the ledger, page by page.
-func (l *Ledger) scroll(ctx context.Context, page func(context.Context, clusterapi.ScrollRequest) (clusterapi.Page, error)) (map[uint64]Value, error) {
+// scroll reads all ids of the ledger.
+func (l *Ledger) scroll(ctx context.Context, page pager) (map[uint64]Value, error) {
 	values := map[uint64]Value{}
-	next := &clusterapi.PointID{Num: l.config.first()}
-	for next != nil {
-		got, err := page(ctx, clusterapi.ScrollRequest{Offset: next, Limit: 1000, WithPayload: true, WithVector: true})
-		if err != nil {
+	if l.config.FirstIDs {
+		if err := l.scrollRange(ctx, page, 0, firstIDs, values); err != nil {
 			return nil, err
 		}
+	}
+	return values, l.scrollRange(ctx, page, l.config.first(), l.config.first()+firstID, values)
+}
+
+type pager func(context.Context, clusterapi.ScrollRequest) (clusterapi.Page, error)
+
+func (l *Ledger) scrollRange(ctx context.Context, page pager, from, below uint64, values map[uint64]Value) error {
+	for next := (&clusterapi.PointID{Num: from}); next != nil; {
+		got, err := page(ctx, clusterapi.ScrollRequest{Offset: next, Limit: int(min(1000, below-from)), WithPayload: true, WithVector: true}) //nolint:gosec // at most 1000
+		if err != nil {
+			return err
+		}
 		for _, point := range got.Points {
-			if point.ID.Num >= l.config.first()+firstID {
-				return values, nil
+			if point.ID.Num >= below {
+				return nil
 			}
 			value, err := l.valueOf(point)
 			if err != nil {
-				return nil, fmt.Errorf("reading point %s: %w", point.ID, err)
+				return fmt.Errorf("reading point %s: %w", point.ID, err)
 			}
 			values[point.ID.Num] = value
 		}
 		next = got.Next
 	}
-	return values, nil
+	return nil
 }
 
 func (l *Ledger) valueOf(point clusterapi.Point) (Value, error) {
@@ -156,8 +166,8 @@ func (l *Ledger) valueOf(point clusterapi.Point) (Value, error) {
 	if point.ID.Num >= l.config.firstBlock() {
 		return l.config.blockValue(point.ID.Num, point.Payload, vector), nil
 	}
-	if point.ID.Num >= l.config.firstOfStream() {
+	if point.ID.Num >= l.config.firstOfStream() || point.ID.Num < firstIDs {
 		return l.config.streamValue(point.ID.Num, point.Payload, vector), nil
 	}
-	return Value{Seq: seq, Torn: !sameVector(vector, l.config.vectorAt(point.ID.Num, seq))}, nil
+	return Value{Seq: seq, Torn: len(point.Payload) != 1 || !sameVector(vector, l.config.vectorAt(point.ID.Num, seq))}, nil
 }

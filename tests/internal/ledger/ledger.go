@@ -40,6 +40,9 @@ import (
 // other points into the same collection below it.
 const firstID uint64 = 1 << 40
 
+// firstIDs are those of Config.FirstIDs.
+const firstIDs = 2
+
 // idsOfWriter is how many ids one writer may use before it would run into the
 // next writer's.
 const idsOfWriter uint64 = 1 << 24
@@ -73,6 +76,9 @@ type Config struct {
 	IDs int // 64
 	// Range keeps the ids of several ledgers in one collection apart.
 	Range uint64
+	// FirstIDs gives the stream's first two inserts the ids 0 and 1, which most applications have, and never changes them.
+	// Nobody else may write those points.
+	FirstIDs bool
 	// UpsertsOnly leaves out deletes and changes of payloads.
 	UpsertsOnly bool
 	// Rate is the number of requests a second of each writer and each reader.

@@ -127,6 +127,9 @@ func (s *store) api(number, n int) http.Handler {
 			if point.GetPayload()[updatedField] != nil {
 				payload[updatedField] = true
 			}
+			if point.GetPayload()["added"] != nil {
+				payload["added"] = 1
+			}
 			points = append(points, map[string]any{"id": id, "payload": payload, "vector": point.GetVectors().GetVector().GetDense().GetData()})
 		}
 		answer(w, map[string]any{"points": points, "next_page_offset": next})
@@ -363,5 +366,22 @@ func TestBadTargets(t *testing.T) {
 	for target, want := range map[string]string{"": "no targets", "nowhere": "missing port", "host:name": "reading the port"} {
 		_, err := Start(t.Context(), Config{Targets: strings.Fields(target)})
 		require.ErrorContains(t, err, want, "target %q", target)
+	}
+}
+
+func TestAFieldThatNobodyHasWrittenIsReported(t *testing.T) {
+	t.Parallel()
+	for _, id := range []uint64{0, 1, firstID} {
+		s := &store{}
+		targets, peers := s.start(t, 1)
+		config := quick(targets)
+		config.FirstIDs = true
+		l := start(t, config)
+		awaitEachWriter(t, l, 8)
+		require.Eventually(t, func() bool { return l.stream.acknowledged.Load() >= firstIDs }, 5*time.Minute, 10*time.Millisecond)
+		require.True(t, l.Judge(t.Context(), peers).OK())
+
+		s.replicas[0][id].Payload["added"] = qdrant.NewValueInt(1)
+		assert.Len(t, l.Judge(t.Context(), peers).Phantoms, 1, id)
 	}
 }

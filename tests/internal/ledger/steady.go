@@ -103,7 +103,11 @@ func (s *steadyStream) note(requests *[]request, due time.Time, err error) {
 
 func (s *steadyStream) write(ctx context.Context, turn int) error {
 	s.mu.Lock()
-	id, op := s.ids.nextWrite(turn)
+	id, op := uint64(turn), upsert //nolint:gosec // it counts from 0
+	untouched := s.config.FirstIDs && turn < firstIDs
+	if !untouched {
+		id, op = s.ids.nextWrite(turn)
+	}
 	s.mu.Unlock()
 
 	write, line := s.config.streamWrite(id, op)
@@ -120,7 +124,7 @@ func (s *steadyStream) write(ctx context.Context, turn int) error {
 	if err != nil {
 		return err
 	}
-	if op == upsert {
+	if op == upsert && !untouched {
 		s.ids.unchanged = append(s.ids.unchanged, id)
 	}
 	s.acknowledged.Add(1)

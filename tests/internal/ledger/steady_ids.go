@@ -75,9 +75,9 @@ func (c Config) streamWrite(id uint64, op operation) (pointWrite, Write) {
 
 // streamValue returns the write after which a point of the stream has this payload and this vector.
 func (c Config) streamValue(id uint64, payload map[string]json.RawMessage, vector []float32) Value {
-	hasInsert := payload[sequenceField] != nil && sameVector(vector, vectorOf(id, inserted, c.Dim))
+	hasInsert := string(payload[sequenceField]) == "1" && sameVector(vector, vectorOf(id, inserted, c.Dim))
 	if payload[updatedField] != nil {
-		return Value{Seq: changed, Torn: !hasInsert}
+		return Value{Seq: changed, Torn: !hasInsert || string(payload[updatedField]) != "true" || len(payload) != 2}
 	}
-	return Value{Seq: inserted, Torn: !hasInsert}
+	return Value{Seq: inserted, Torn: !hasInsert || len(payload) != 1}
 }

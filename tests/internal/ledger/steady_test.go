@@ -305,7 +305,7 @@ func TestAnUpdateLeavesItsInsertVisible(t *testing.T) {
 	payload := func(fields ...string) map[string]json.RawMessage {
 		all := map[string]json.RawMessage{}
 		for _, field := range fields {
-			all[field] = []byte("1")
+			all[field] = []byte(map[string]string{sequenceField: "1", updatedField: "true"}[field])
 		}
 		return all
 	}

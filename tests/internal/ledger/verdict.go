@@ -11,7 +11,7 @@ import (
 // Value is what a replica holds for an id.
 type Value struct {
 	Seq uint64
-	// Torn is true if the vector is not the one that was sent with Seq, or if the field of an earlier update is missing.
+	// Torn is true if the vector is not the one that was sent with Seq, or if the payload lacks a field or has another.
 	Torn bool
 }
 
