@@ -121,6 +121,10 @@ cluster:
   # @default: the server's 2000
   # @min: 10
   connectionTimeoutMs: null
+  # -- With several peers and no `runtimeClassName`, give the servers' pods two safe sysctls that end a connection to a
+  # dead node within seconds. Without them, a server that hangs before its node dies can stop all writes for minutes.
+  # Turn it off if an admission policy or a node refuses sysctls.
+  keepaliveSysctls: true
 
 # -- Defaults of new collections. A request that creates a collection can override them. Existing collections are not
 # changed.

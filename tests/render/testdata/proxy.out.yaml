@@ -22,6 +22,7 @@ data:
       enabled: true
       p2p:
         enable_tls: false
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -1027,7 +1028,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5fae5cfd95c1feda708166311ca7c8f6ca1097dec48dd016344b61bcbe9144f0
+        checksum/config: 7995eda22f120b16323f6ca0dbd446ba5b4a78a8e11d968a4bf59e1f197a0ccb
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -1041,6 +1042,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:

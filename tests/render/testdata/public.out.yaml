@@ -22,6 +22,7 @@ data:
       enabled: true
       p2p:
         enable_tls: true
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -459,7 +460,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 11f0e970f3a0f1098c2757d543abaf2cb1681aaa7c5e3e18b04eb327a792fe5f
+        checksum/config: afe222c2f127e536494646c1e148e84caf381d3e8754249710e13d9a7b5e54e4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -473,6 +474,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:

@@ -22,6 +22,7 @@ data:
       enabled: true
       p2p:
         enable_tls: false
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -460,7 +461,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: c353634861bd149f0ef1e67a9167892608741763336dddec340a3d3ad040829b
+        checksum/config: 9f0bd4a10e588e94f6def9731305055b478766daaca4ed219b2e193a766ea1c4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -474,6 +475,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:

@@ -22,6 +22,7 @@ data:
       enabled: true
       p2p:
         enable_tls: false
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -465,7 +466,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 5c6fffaf2f604d03e4a6a8d9a9fb5c1e019d8c7500bd41021065199d66795821
+        checksum/config: 298d32e9053a276a0ae7ed7c2e188ae88030e4b0f90551d76bf9fcaebe9d3a39
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -479,6 +480,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:

@@ -22,6 +22,7 @@ data:
       enabled: true
       p2p:
         enable_tls: false
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -462,7 +463,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: cdeea164e508776661af90c7bfbad1101af9033e5ef6b49ec1d46ba546f16d2c
+        checksum/config: 03bda31e4f5708cc9bf3af305f60605be9619745fa598dc40a40b08f3c8a04f8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false
@@ -473,6 +474,11 @@ spec:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:

@@ -31,6 +31,7 @@ data:
       p2p:
         connection_pool_size: 1
         enable_tls: false
+        keepalive_interval_ms: 5000
         port: 6335
     log_level: INFO
     logger:
@@ -3439,7 +3440,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 2eee81d14b0f974e72c9a17e60f0f17f99bd0ee1044525ad5ded6c562ea4fa88
+        checksum/config: 8b0d4cbf75772a53f91207a2936fef53f39301cc5f529ac3a8a9ddac4c50cf09
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -3453,6 +3454,11 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
       terminationGracePeriodSeconds: 5400
       affinity:
         podAntiAffinity:

@@ -137,6 +137,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "cluster.enabled" $v.cluster.enabled)
   (list "cluster.p2p.port" 6335)
   (list "cluster.p2p.enable_tls" (and $tls $v.tls.p2p))
+  (list "cluster.p2p.keepalive_interval_ms" (include "qdrant.mayHavePeers" . | empty | ternary nil 5000))
   (list "cluster.consensus.tick_period_ms" $v.cluster.tickPeriodMs)
   (list "cluster.consensus.message_timeout_ticks" $messageTicks)
   (list "cluster.consensus.bootstrap_timeout_sec" $v.cluster.bootstrapTimeoutSec)

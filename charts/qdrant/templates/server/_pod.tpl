@@ -6,7 +6,7 @@ The pod template, in parts. Each list of containers and volumes is one helper, s
 {{ include "qdrant.podOptions" . }}
 serviceAccountName: {{ include "qdrant.serviceAccount.name" . | quote }}
 securityContext:
-  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+  {{- include "qdrant.pod.securityContext" . | nindent 2 }}
 terminationGracePeriodSeconds: {{ include "qdrant.gracePeriod" . }}
 {{- with include "qdrant.pod.affinity" . | fromYaml }}
 affinity:
@@ -32,6 +32,23 @@ containers:
   {{- end }}
 volumes:
   {{- include "qdrant.pod.volumes" . | nindent 2 }}
+{{- end }}
+
+{{/*
+Qdrant's TLS handshake with a peer has no timeout. If that peer hangs and its node then dies, only TCP's keepalive ends the
+handshake, which takes twelve minutes with the kernel's defaults. A sandbox such as gVisor may refuse the sysctls.
+*/}}
+{{- define "qdrant.pod.securityContext" -}}
+{{- $context := deepCopy .Values.podSecurityContext -}}
+{{- if and .Values.cluster.keepaliveSysctls (include "qdrant.mayHavePeers" .) (not .Values.runtimeClassName) -}}
+{{- $sysctls := $context.sysctls | default list -}}
+{{- $given := toJson $sysctls | replace "/" "." -}}
+{{- range $name, $value := dict "net.ipv4.tcp_keepalive_intvl" "2" "net.ipv4.tcp_keepalive_probes" "3" -}}
+{{- if not (contains (quote $name) $given) }}{{ $sysctls = append $sysctls (dict "name" $name "value" $value) }}{{ end -}}
+{{- end -}}
+{{- $_ := set $context "sysctls" $sysctls -}}
+{{- end -}}
+{{- toYaml $context -}}
 {{- end }}
 
 {{/* Annotations of the servers' pods that podAnnotations can replace. */}}

@@ -63,6 +63,12 @@ the number comes from the status of the autoscaler.
 {{- end }}
 {{- end }}
 
+{{/* Not empty unless the release is a lone server. One at 0 replicas keeps its template, so that it starts as it was. */}}
+{{- define "qdrant.mayHavePeers" -}}
+{{- $grows := and .Values.autoscaling.enabled (gt (int .Values.autoscaling.maxReplicas) 1) -}}
+{{- if and .Values.cluster.enabled (or $grows (ne (include "qdrant.peers" . | int) 1)) }}true{{ end -}}
+{{- end }}
+
 {{/*
 How many of n peers can be down while consensus still works. A majority of n must remain, so this is (n - 1) / 2,
 rounded down: 1 and 2 peers tolerate no loss, 3 and 4 tolerate one, 5 and 6 tolerate two.

@@ -56,7 +56,7 @@ var serverScalars = map[string]struct{ booleans, numbers, positive string }{
 	"audit":             {booleans: "enabled trust_forwarded_headers log_api", numbers: "max_log_files"},
 	"cluster":           {booleans: "resharding_enabled", numbers: "grpc_timeout_ms connection_timeout_ms"},
 	"cluster.consensus": {numbers: "tick_period_ms bootstrap_timeout_sec message_timeout_ticks compact_wal_entries", positive: "max_message_queue_size"},
-	"cluster.p2p":       {positive: "connection_pool_size"},
+	"cluster.p2p":       {positive: "connection_pool_size keepalive_interval_ms keepalive_timeout_ms"},
 	"feature_flags":     {booleans: "all incremental_hnsw_building appendable_quantization pipnn_graph_building"},
 	"gpu":               {booleans: "indexing force_half_precision allow_integrated allow_emulated", numbers: "groups_count parallel_indexes"},
 	"inference":         {numbers: "timeout"},
