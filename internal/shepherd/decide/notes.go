@@ -46,6 +46,7 @@ const (
 	FenceLifted     = "FenceLifted"
 	LoneWrites      = "LoneWrites"
 	PeerLost        = "PeerLost"
+	PeerMute        = "PeerMute"
 	GrowthBlocked   = "GrowthBlocked"
 	Omitted         = "Omitted"
 

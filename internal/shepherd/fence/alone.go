@@ -26,7 +26,8 @@ type Findings struct {
 	// Answered is true if the API server has just spoken of all of them, and of the own pod, and the sidecar had the
 	// CPU time to probe them.
 	Answered bool
-	AllGone  bool
+	// AllGone is true if none of them can overwrite the writes of the own server: each is gone, or a majority finds it silent.
+	AllGone bool
 	// AllDown is true if each that is not gone has a sidecar and no server, as before Kubernetes shows a crash.
 	AllDown bool
 	// Exempt is as in a Case.
@@ -36,13 +37,14 @@ type Findings struct {
 // Examine returns what is known of some peers now. It asks the API server for the next call.
 func (f *Fence) Examine(ctx context.Context, ordinals []int) Findings {
 	f.Inquire(ordinals)
+	lost := f.options.Lost()
 	f.mu.Lock()
 	now := time.Now()
 	old := func(ordinal int) bool { return now.Sub(f.evidence[ordinal].at) > 2*round }
 	found := Findings{Answered: !old(f.options.Ordinal) && !slices.ContainsFunc(ordinals, old), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
 	var ips []string
 	for _, ordinal := range ordinals {
-		if f.evidence[ordinal].standing(now) != Gone {
+		if f.evidence[ordinal].standing(now) != Gone && !slices.Contains(lost, ordinal) {
 			ips = append(ips, cmp.Or(f.evidence[ordinal].ip, f.ips[ordinal]))
 		}
 	}

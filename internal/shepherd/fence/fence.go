@@ -53,6 +53,10 @@ type Options struct {
 	Kubernetes Kubernetes
 	// Reception returns what the other sidecars say of the pod.
 	Reception func() lostpeers.Reception
+	// Lost returns the ordinals that a majority finds silent.
+	Lost func() []int
+	// ServerState asks the own server.
+	ServerState func(context.Context) (clusterapi.State, error)
 	// Shared is the directory of File, and ServerFiles that of WakeFile.
 	Shared, ServerFiles string
 	Log                 *slog.Logger
@@ -75,6 +79,9 @@ type Fence struct {
 	evidence  map[int]evidence
 	// inquired has until when Examine needs the evidence on an ordinal.
 	inquired map[int]time.Time
+	// needsMajority is that of a Case. It is read once in each isolation, which began at checkedFor.
+	needsMajority bool
+	checkedFor    time.Time
 	// ips are the last known addresses of the pods.
 	ips map[int]string
 }
@@ -129,7 +136,28 @@ func (f *Fence) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { rounds.Repeat(ctx, round, nil, f.probe) })
 	running.Go(func() { rounds.Repeat(ctx, round, f.inquiring, f.exchange) })
+	running.Go(func() { rounds.Repeat(ctx, round/2, nil, f.checkCollections) })
 	running.Wait()
+}
+
+// checkCollections asks the server once, because its collections cannot change without a majority.
+func (f *Fence) checkCollections(ctx context.Context) {
+	f.mu.Lock()
+	since := f.state.Since
+	due := !since.IsZero() && !since.Equal(f.checkedFor) && !f.state.HasFenced()
+	f.mu.Unlock()
+	if !due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.options.After)
+	defer cancel()
+	state, err := f.options.ServerState(ctx)
+	if err != nil {
+		return // it is fenced as any other
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.needsMajority, f.checkedFor = needMajority(state.Collections), since
 }
 
 func (f *Fence) host(ordinal int) string {
@@ -165,7 +193,8 @@ func (f *Fence) judge(members []int, reached []bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now().UTC()
-	c := Case{HasFenced: f.state.HasFenced(), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
+	c := Case{HasFenced: f.state.HasFenced(), Exempt: f.evidence[f.options.Ordinal].exempt(now), Renewed: true}
+	c.NeedsMajority = f.needsMajority && f.checkedFor.Equal(f.state.Since)
 	// Only the leader still sends messages to a fenced server.
 	c.Unreachable = reception.Failing || reception.Silent && f.state.IsFenced()
 	f.unreached = nil
@@ -174,6 +203,7 @@ func (f *Fence) judge(members []int, reached []bool) {
 		standing := Reached
 		if !reached[i] {
 			standing, f.unreached = f.evidence[ordinal].standing(now), append(f.unreached, ordinal)
+			c.Renewed = c.Renewed && (standing == Gone || now.Sub(f.evidence[ordinal].renewed) < renewedFor)
 		}
 		c.Peers = append(c.Peers, standing)
 	}
@@ -187,6 +217,7 @@ func (f *Fence) judge(members []int, reached []bool) {
 	f.enforce(Decide(c), held, now)
 	maps.DeleteFunc(f.inquired, func(_ int, until time.Time) bool { return now.After(until) })
 	if c.isolated() || c.Unreachable || f.state.IsFenced() {
+		rounds.Wake(f.inquiring) // the others must have the report before they decide
 		return
 	}
 	f.state.Since, f.state.Renewed = time.Time{}, time.Time{}

@@ -21,10 +21,12 @@ import (
 
 func TestDecide(t *testing.T) {
 	t.Parallel()
-	standings := map[rune]Standing{'?': Unknown, 'r': Reached, 'g': Gone, 'i': Isolated, 'f': Fenced}
+	standings := map[rune]Standing{'?': Unknown, 'r': Reached, 'g': Gone, 'i': Isolated, 'f': Fenced, 'a': Alone}
 	for name, c := range map[string]struct {
 		peers                    string
 		hasFenced, exempt, fence bool
+		// needsMajority and stale are for peers that report an isolation.
+		needsMajority, stale bool
 	}{
 		"a server that has not started":          {},
 		"a single peer":                          {peers: "r"},
@@ -35,6 +37,15 @@ func TestDecide(t *testing.T) {
 		"the last survivor":                      {peers: "grg"},
 		"one is gone, the other no majority":     {peers: "?rg"},
 		"all are cut off":                        {peers: "frf", fence: true},
+		"nobody has a majority":                  {peers: "iri", needsMajority: true},
+		"and each would write alone":             {peers: "iri", fence: true},
+		"and the reports have stopped":           {peers: "iri", needsMajority: true, stale: true, fence: true},
+		"and one does not report":                {peers: "ir?", needsMajority: true, fence: true},
+		"and one was fenced as isolated":         {peers: "irf", needsMajority: true, fence: true},
+		"and one was fenced as alone":            {peers: "ira", needsMajority: true},
+		"and the own fence came earlier":         {peers: "iri", needsMajority: true, hasFenced: true, fence: true},
+		"nobody of five has a majority":          {peers: "rriii", needsMajority: true},
+		"all are fenced, one as alone":           {peers: "fra", hasFenced: true},
 		"all are fenced":                         {peers: "frf", hasFenced: true},
 		"not all are fenced":                     {peers: "fr?", hasFenced: true, fence: true},
 		"two of five":                            {peers: "rr???", fence: true},
@@ -45,7 +56,7 @@ func TestDecide(t *testing.T) {
 		"the higher half of four":                {peers: "irri", fence: true},
 		"the lower half of four":                 {peers: "riir"},
 	} {
-		in := Case{HasFenced: c.hasFenced, Exempt: c.exempt}
+		in := Case{HasFenced: c.hasFenced, Exempt: c.exempt, NeedsMajority: c.needsMajority, Renewed: !c.stale}
 		for _, letter := range c.peers {
 			in.Peers = append(in.Peers, standings[letter])
 		}
@@ -61,6 +72,11 @@ type faults struct {
 	// slowLoads keeps the servers from answering after a fence.
 	slowLoads  bool
 	receptions [3]lostpeers.Reception
+	// factor is the write consistency factor of three replicas, lost what a majority finds silent, and withoutAPI the
+	// pods that cannot reach the API server.
+	factor     int
+	lost       []int
+	withoutAPI [3]bool
 	// pod is the status of all pods.
 	pod kube.Pod
 }
@@ -92,6 +108,9 @@ func (r *release) Claim(_ context.Context, ordinal int) (kube.Claim, bool, error
 }
 
 func (r *release) AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error {
+	if r.now().withoutAPI[ordinal] {
+		<-ctx.Done()
+	}
 	if _, err := r.Pod(ctx, ""); err != nil {
 		return err
 	}
@@ -161,7 +180,11 @@ func (r *release) newFence(t *testing.T, ordinal int) *Fence {
 	f := New(Options{
 		After: 5 * time.Second, AloneFor: aloneFor, Names: kube.Names{StatefulSet: "q"}, Ordinal: ordinal, Domain: "headless",
 		Reception: func() lostpeers.Reception { return r.now().receptions[ordinal] },
-		Dial:      r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+		Lost:      func() []int { return r.now().lost },
+		ServerState: func(context.Context) (clusterapi.State, error) {
+			return clusterapi.State{Collections: []clusterapi.CollectionState{collection("docs", r.now().factor, "AAA")}}, nil
+		},
+		Dial: r.dialer(ordinal), Kubernetes: r, Shared: t.TempDir(), Log: slog.New(slog.DiscardHandler),
 	})
 	f.SetPeers(members)
 	return f
@@ -193,6 +216,8 @@ func TestRun(t *testing.T) {
 		"a cut":                           {faults{sides: cut}, []int{1}, []int{1}},
 		"a cut without the API server":    {faults{sides: cut, noAPI: true}, []int{1}, []int{1}},
 		"each pod is cut off":             {faults: faults{sides: [3]int{0, 1, 2}}, soon: []int{0, 1, 2}},
+		"and none writes alone":           {faults: faults{sides: [3]int{0, 1, 2}, factor: 2}},
+		"but without the API server":      {faults{sides: [3]int{0, 1, 2}, factor: 2, noAPI: true}, []int{0, 1, 2}, []int{0, 1, 2}},
 		"the other containers have ended": {faults: faults{sides: cut, pod: kube.Pod{Crashing: true}}},
 		"the other pods start slowly":     {faults: faults{sides: cut, pod: kube.Pod{Starting: true}}},
 		"the other servers still load":    {faults: faults{sides: cut, pod: kube.Pod{Loading: true}}},
@@ -211,6 +236,56 @@ func TestRun(t *testing.T) {
 			})
 		})
 	}
+}
+
+// collection has a shard for each text, whose letters are its Active and Dead replicas.
+func collection(name string, factor int, shards ...string) clusterapi.CollectionState {
+	c := clusterapi.CollectionState{Name: name, WriteConsistencyFactor: factor}
+	for id, states := range shards {
+		c.Shards = append(c.Shards, clusterapi.ShardID(id))
+		for _, letter := range states {
+			state := map[rune]clusterapi.ReplicaState{'A': clusterapi.Active, 'D': clusterapi.Dead}[letter]
+			c.Replicas = append(c.Replicas, clusterapi.Replica{Shard: clusterapi.ShardID(id), State: state})
+		}
+	}
+	return c
+}
+
+func TestWhichCollectionsLetAServerBeSpared(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		clusterapi.CollectionState
+		want bool
+	}{
+		"two of three":                {collection("c", 2, "AAA", "AAA"), true},
+		"three of five":               {collection("c", 3, "AAAAA"), true},
+		"shepherd's own":              {collection("shepherd-tokens", 1, "AAA"), true},
+		"one of three":                {collection("c", 1, "AAA"), false},
+		"two of two":                  {collection("c", 2, "AA"), false},
+		"two of four":                 {collection("c", 2, "AAAA"), false},
+		"a Dead replica":              {collection("c", 2, "AAA", "AAD"), false},
+		"a shard without any replica": {collection("c", 2, "AAA", ""), false},
+	} {
+		assert.Equal(t, c.want, needMajority([]clusterapi.CollectionState{collection("docs", 2, "AAA"), c.CollectionState}), name)
+	}
+}
+
+func TestTwoPeersReuniteWithoutTheAPIServer(t *testing.T) {
+	t.Parallel()
+	withRelease(t, func(r *release) {
+		assert.Empty(t, r.after(time.Minute, faults{sides: [3]int{0, 1, 2}, factor: 2}))
+		reunited := faults{sides: [3]int{0, 1, 0}, factor: 2, withoutAPI: [3]bool{true, false, true}}
+		assert.Equal(t, []int{1}, r.after(9*time.Second, reunited), "their last reports still say that they are isolated")
+	})
+}
+
+func TestPeersThatAMajorityFindsSilentCountAsGone(t *testing.T) {
+	t.Parallel()
+	withRelease(t, func(r *release) {
+		r.after(round, faults{lost: []int{1}})
+		assert.True(t, r.fences[0].Examine(context.Background(), []int{1}).AllGone)
+		assert.False(t, r.fences[0].Examine(context.Background(), []int{1, 2}).AllGone)
+	})
 }
 
 func TestAOneWayCut(t *testing.T) {

@@ -25,10 +25,15 @@ type evidence struct {
 	gone  bool
 	ip    string
 	claim kube.Claim
+	// renewed is when its report of an isolation was last seen to change, by the own clock.
+	renewed time.Time
 }
 
 // goneFor lets the last survivor outlast a restart of the API server. After that, a pod that was gone may be back.
 const goneFor = time.Minute
+
+// renewedFor outlasts the time between two reports of a sidecar that reaches the API server.
+const renewedFor = 3 * round
 
 // standing returns that of a peer that is not reached.
 func (e evidence) standing(now time.Time) Standing {
@@ -37,6 +42,8 @@ func (e evidence) standing(now time.Time) Standing {
 		return Gone
 	case !report.Current(now):
 		return Unknown
+	case report.HasFenced() && report.Alone:
+		return Alone
 	case report.HasFenced():
 		return Fenced
 	default:
@@ -98,6 +105,11 @@ func (f *Fence) read(ctx context.Context, ordinal int) error {
 	e.claim, _, err = f.options.Kubernetes.Claim(ctx, ordinal)
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	before := f.evidence[ordinal]
+	e.renewed = before.renewed
+	if !e.claim.Isolation.Renewed.Equal(before.claim.Isolation.Renewed) {
+		e.renewed = e.at
+	}
 	f.evidence[ordinal] = e
 	return err
 }

@@ -194,6 +194,7 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 	// The sidecar replaces any other text by the record on its volume, and any other time clears nothing.
 	claim.LoneWrites, _ = protocol.ParseLoneWrites(object.Annotations[protocol.AnnotationLoneWrites])
 	claim.LoneWritesCleared, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationLoneWritesCleared])
+	claim.MutePeers = protocol.ParseLostPeers(object.Annotations[protocol.AnnotationMutePeers])
 	claim.LostPeers = protocol.ParseLostPeers(object.Annotations[protocol.AnnotationLostPeers])
 	claim.UncleanStart, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationUncleanStart]) // any other text is none
 	claim.Free, claim.Size = parseSpace(object.Annotations[protocol.AnnotationSpace])

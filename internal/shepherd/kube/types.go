@@ -161,9 +161,9 @@ type Claim struct {
 	// LoneWrites is what the pod has reported. An operator has cleared the spans that had ended by LoneWritesCleared.
 	LoneWrites        protocol.LoneWrites
 	LoneWritesCleared time.Time
-	// LostPeers and UncleanStart are zero without their annotations.
-	LostPeers    protocol.LostPeers
-	UncleanStart time.Time
+	// LostPeers, MutePeers and UncleanStart are zero without their annotations.
+	LostPeers, MutePeers protocol.LostPeers
+	UncleanStart         time.Time
 }
 
 // OpenLoneWrites returns the spans that no operator has cleared.

@@ -1,5 +1,6 @@
-// Package lostpeers finds the peers whose nodes are dead, and makes new connections of the own server to them fail at once. The
-// server would wait for its timeouts, and find that out for each shard by itself, while the writes to all others wait too.
+// Package lostpeers finds the peers whose nodes are dead or whose server hangs, and makes new connections of the own server to
+// them fail at once. The server would wait for its timeouts, and find that out for each shard by itself, while the writes to all
+// others wait too.
 package lostpeers
 
 import (
@@ -16,6 +17,8 @@ const (
 	lostAfter = 2500 * time.Millisecond
 	// opinionLife is how long an opinion counts from when it was asked for.
 	opinionLife = 1500 * time.Millisecond
+	// lostOpinionLife is the same for an opinion that only keeps a verdict, and allows for starved sidecars.
+	lostOpinionLife = 5 * time.Second
 	// askEvery is how often an opinion is asked for without a suspicion. A pod that only receives nothing has none.
 	askEvery = time.Second
 	// failingFor is how long a failed message of the server counts. The sidecar's look at the server can be seconds late.
@@ -38,24 +41,29 @@ type peer struct {
 	asking time.Time
 	// lost is since when its name is diverted, or zero.
 	lost time.Time
+	// ignored counts the connections that its kernel has accepted since the last reaction of its server.
+	ignored int
 }
 
 func (p *peer) silent() bool { return p.count.Silent() >= lostAfter }
 
-// agreed reports whether the sidecars of a majority of all members find a peer silent, and the own one is among them. With
-// fewer, a link that flaps between two pods would make them give each other up.
-func agreed(suspect *peer, others map[int]*peer, now time.Time) bool {
-	if !suspect.silent() {
-		return false
-	}
+// majority reports whether the own sidecar and those that agree with it about a peer are a majority of all members. With fewer,
+// a link that flaps between two pods would make them give each other up.
+func majority(suspect *peer, others map[int]*peer, agrees func(*peer) bool) bool {
 	votes, members := 1, len(others)+1
 	for _, other := range others {
-		current := now.Sub(other.asked) < opinionLife
-		if other != suspect && current && slices.Contains(other.opinion.Silent, suspect.host) {
+		if other != suspect && agrees(other) {
 			votes++
 		}
 	}
 	return 2*votes > members
+}
+
+// agreed reports whether a majority finds a peer silent, by the opinions that were asked for after a time.
+func agreed(suspect *peer, others map[int]*peer, since time.Time) bool {
+	return suspect.silent() && majority(suspect, others, func(other *peer) bool {
+		return other.asked.After(since) && slices.Contains(other.opinion.Silent, suspect.host)
+	})
 }
 
 // lostSince returns the next value of lost. Only an answer of the peer ends it, so a slow opinion interrupts no diversion.
@@ -63,7 +71,7 @@ func lostSince(p *peer, others map[int]*peer, now time.Time) time.Time {
 	switch {
 	case !p.silent():
 		return time.Time{}
-	case p.lost.IsZero() && agreed(p, others, now):
+	case p.lost.IsZero() && agreed(p, others, now.Add(-opinionLife)):
 		return now
 	default:
 		return p.lost

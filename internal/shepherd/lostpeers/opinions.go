@@ -19,6 +19,9 @@ const mostOpinionBytes = 64 << 10
 func (w *Watch) ServeHTTP(response http.ResponseWriter, _ *http.Request) {
 	w.mu.Lock()
 	opinion := protocol.Opinion{Of: w.host(w.options.Ordinal), Silent: []string{}, BootReported: w.bootReported}
+	if p := suspect(w.peers); p != nil {
+		opinion.Mute = p.host
+	}
 	for _, p := range w.peers {
 		if !p.silent() {
 			continue

@@ -26,7 +26,7 @@ func (w *Watch) round(ctx context.Context) {
 	now := time.Now()
 	suspicious := false
 	for _, p := range w.peers {
-		suspicious = suspicious || p.count.Silent() > 0 || len(p.opinion.Silent) > 0
+		suspicious = suspicious || p.count.Silent() > 0 || len(p.opinion.Silent) > 0 || p.unanswered() >= askEvery
 	}
 	for _, p := range w.peers {
 		ips, ports := p.ips, []string{sidecarPort}
@@ -34,6 +34,9 @@ func (w *Watch) round(ctx context.Context) {
 			ports = append(ports, serverPort)
 		}
 		w.requests.Go(func() { w.probe(ctx, p, addresses(ips, ports)) })
+		if len(ips) > 0 {
+			w.requests.Go(func() { w.askServer(ctx, p, ips[0]) })
+		}
 		if p.count.Accepting() == 0 || now.Sub(p.resolved) >= resolveEvery {
 			p.resolved = now
 			w.requests.Go(func() { w.resolve(ctx, p) })
@@ -70,7 +73,7 @@ func (w *Watch) resolve(ctx context.Context, p *peer) {
 	slices.Sort(ips)
 	w.update(func() {
 		if !slices.Equal(p.ips, ips) {
-			p.ips, p.moved = ips, time.Now()
+			p.ips, p.moved, p.ignored = ips, time.Now(), 0
 		}
 	})
 }

@@ -30,12 +30,12 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// Watch probes the pods of the peers, and diverts the names of those that are lost.
+// Watch probes the pods of the peers, and diverts the names of those that are lost or mute.
 type Watch struct {
 	options Options
 	// requests are goroutines, so that none waits for another one.
 	requests sync.WaitGroup
-	// changed gets a value when a peer is lost or back.
+	// changed gets a value when a peer is lost, mute or back.
 	changed chan struct{}
 	// clean is true once the hosts file has no diversion, and problem is the last error of writing it. Only divert uses them.
 	clean   bool
@@ -44,6 +44,8 @@ type Watch struct {
 	mu sync.Mutex
 	// peers are the other members, by their ordinals.
 	peers map[int]*peer
+	// mute is the one of them whose name is diverted because its server does not react, or nil.
+	mute *peer
 	// bootReported is that of the own protocol.Opinion.
 	bootReported bool
 }
@@ -85,15 +87,27 @@ func (w *Watch) Observe(view clusterapi.Cluster) {
 }
 
 // Lost returns the ordinals of the lost peers, in order.
-func (w *Watch) Lost() (lost []int) {
+func (w *Watch) Lost() []int { return w.ordinals(func(p *peer) bool { return !p.lost.IsZero() }) }
+
+// StillLost returns those of them that a majority has lately found silent. Another peer may reach the others again.
+func (w *Watch) StillLost() []int {
+	return w.ordinals(func(p *peer) bool { return !p.lost.IsZero() && agreed(p, w.peers, time.Now().Add(-lostOpinionLife)) })
+}
+
+// Mute returns the ordinal of the mute server, if there is one whose pod is not lost.
+func (w *Watch) Mute() []int {
+	return w.ordinals(func(p *peer) bool { return p == w.mute && p.lost.IsZero() })
+}
+
+func (w *Watch) ordinals(of func(*peer) bool) (found []int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, ordinal := range slices.Sorted(maps.Keys(w.peers)) {
-		if !w.peers[ordinal].lost.IsZero() {
-			lost = append(lost, ordinal)
+		if of(w.peers[ordinal]) {
+			found = append(found, ordinal)
 		}
 	}
-	return lost
+	return found
 }
 
 // Run probes until the context ends. The start script ends the diversions that it leaves.
@@ -122,11 +136,26 @@ func (w *Watch) update(change func()) {
 		}
 		rounds.Wake(w.changed)
 	}
+	w.judgeServers(now)
+}
+
+func (w *Watch) judgeServers(now time.Time) {
+	before := w.mute
+	w.mute = nextMute(before, w.peers, now)
+	switch {
+	case w.mute == before:
+		return
+	case w.mute != nil:
+		w.options.Log.Warn("a server accepts connections and does not react, so new connections to it fail at once", "host", w.mute.host)
+	default:
+		w.options.Log.Info("a server no longer counts as mute", "host", before.host)
+	}
+	rounds.Wake(w.changed)
 }
 
 func (w *Watch) divert(context.Context) {
 	var names []string
-	for _, ordinal := range w.Lost() {
+	for _, ordinal := range w.ordinals(func(p *peer) bool { return p == w.mute || !p.lost.IsZero() }) {
 		names = append(names, w.host(ordinal))
 	}
 	if len(names) == 0 && w.clean {

@@ -32,6 +32,8 @@ type faults struct {
 	dead, noSidecar, earlierRelease, starved, sidecarPortBlocked, moved []int
 	// deaf receive nothing, and reach the others. DNS gives an earlier address of those in lateDNS.
 	deaf, lateDNS []int
+	// The servers of frozen react to nothing, those of slow after seven seconds, and those of loading do not listen.
+	frozen, slow, loading []int
 	// cut has the two ends of a link.
 	cut   []int
 	noDNS bool
@@ -40,7 +42,9 @@ type faults struct {
 type release struct {
 	t       *testing.T
 	watches []*Watch
-	mu      sync.Mutex
+	// reactions are those of the servers.
+	reactions sync.WaitGroup
+	mu        sync.Mutex
 	faults
 }
 
@@ -86,12 +90,27 @@ func (r *release) dial(ctx context.Context, from int, address string) (net.Conn,
 	case f.drops(from, to, ip, port):
 		<-ctx.Done()
 		return nil, ctx.Err()
-	case port == sidecarPort && slices.Contains(f.noSidecar, to):
+	case port == sidecarPort && slices.Contains(f.noSidecar, to), port == serverPort && slices.Contains(f.loading, to):
 		return nil, syscall.ECONNREFUSED
 	}
 	near, far := net.Pipe()
+	if port == serverPort {
+		r.reactions.Go(func() { r.react(far, to) })
+		return near, nil
+	}
 	go r.serve(far, to)
 	return near, nil
+}
+
+// react closes a connection as the server of a pod does, once that runs.
+func (r *release) react(connection net.Conn, ordinal int) {
+	if slices.Contains(r.now().slow, ordinal) {
+		<-time.After(7 * time.Second)
+	}
+	for began := time.Now(); slices.Contains(r.now().frozen, ordinal) && time.Since(began) <= reactionTimeout; {
+		<-time.After(50 * time.Millisecond)
+	}
+	_ = connection.Close()
 }
 
 func (r *release) serve(connection net.Conn, ordinal int) {
@@ -142,7 +161,7 @@ func withRelease(t *testing.T, name string, pods int, scene func(*testing.T, *re
 				}))
 			}
 			var running sync.WaitGroup
-			t.Cleanup(running.Wait)
+			t.Cleanup(func() { running.Wait(); r.reactions.Wait() })
 			for _, w := range r.watches {
 				require.NoError(t, hosts.Prepare(w.options.Shared, nil, names))
 				w.Observe(clusterapi.Cluster{Peers: members})

@@ -43,6 +43,7 @@ func TestWhatOtherVersionsRead(t *testing.T) {
 		Replacement{"q-1", 1, 12, []string{"a"}, true}.String():                                  `{"pod":"q-1","ordinal":1,"peer":12,"claims":["a"],"unattended":true}`,
 		Restored{ID: "a", Set: "s", Term: 2, Commit: 3, Peers: []clusterapi.PeerID{12}}.String(): `{"id":"a","set":"s","term":2,"commit":3,"peers":[12]}`,
 		AnnotationPaused:       "qdrant-shepherd.io/paused",
+		AnnotationMutePeers:    "qdrant-shepherd.io/mute-peers-v1",
 		AnnotationLostPeers:    "qdrant-shepherd.io/lost-peers-v1",
 		AnnotationUncleanStart: "qdrant-shepherd.io/unclean-start",
 		KeyProxyEvicted:        "proxyEvicted",

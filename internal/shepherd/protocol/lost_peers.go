@@ -16,6 +16,8 @@ type Opinion struct {
 	SilentAt []string `json:"silentAt,omitempty"`
 	// Failing are those of them to which its server's messages fail too.
 	Failing []string `json:"failing,omitempty"`
+	// Mute is the only peer whose server accepts connections and does not react, if there is one.
+	Mute string `json:"mute,omitempty"`
 	// BootReported is true once the sidecar's claim has AnnotationUncleanStart for the present start, or needs none.
 	BootReported bool `json:"bootReported,omitempty"`
 }
@@ -24,6 +26,8 @@ type Opinion struct {
 const (
 	// AnnotationLostPeers has the LostPeers of its pod. Another format gets another name.
 	AnnotationLostPeers = "qdrant-shepherd.io/lost-peers-v1"
+	// AnnotationMutePeers has, in the same format, the peer that its pod has diverted because that server does not react.
+	AnnotationMutePeers = "qdrant-shepherd.io/mute-peers-v1"
 	// AnnotationUncleanStart is the last time, in RFC 3339, at which its pod started on another kernel without a graceful
 	// stop before. The volume may then lack the last writes.
 	AnnotationUncleanStart = "qdrant-shepherd.io/unclean-start"

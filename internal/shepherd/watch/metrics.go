@@ -12,6 +12,7 @@ type metrics struct {
 	ready     prometheus.Gauge
 	fenced    prometheus.Gauge
 	lostPeers prometheus.Gauge
+	mutePeers prometheus.Gauge
 	readyWait prometheus.Gauge
 	stopWait  prometheus.Gauge
 	waiting   *prometheus.GaugeVec
@@ -33,6 +34,9 @@ func newMetrics() *metrics {
 		}),
 		lostPeers: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "shepherd_lost_peers", Help: "Peers that a majority finds silent, and to which new connections of the server fail at once.",
+		}),
+		mutePeers: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "shepherd_mute_peers", Help: "1 while new connections of the server to a peer fail at once, because that peer's server does not react.",
 		}),
 		readyWait: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "shepherd_ready_wait_seconds", Help: "How long the pod has not been ready; 0 if it is ready.",
@@ -59,7 +63,7 @@ func newMetrics() *metrics {
 			Name: "shepherd_certificate_outdated", Help: "1 if a port of the server uses another certificate than the pod has in its files.",
 		}, []string{"port"}),
 	}
-	m.registry.MustRegister(m.ready, m.fenced, m.lostPeers, m.readyWait, m.stopWait, m.waiting, m.released, m.errors, m.observed, m.expiry, m.outdated)
+	m.registry.MustRegister(m.ready, m.fenced, m.lostPeers, m.mutePeers, m.readyWait, m.stopWait, m.waiting, m.released, m.errors, m.observed, m.expiry, m.outdated)
 	// An alert sees the first increase of a series only if the series exists from the beginning.
 	for _, target := range []string{"qdrant", "kubernetes", "certificates"} {
 		m.errors.WithLabelValues(target)

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
@@ -18,13 +20,18 @@ func (w *watcher) followNodeFailures(ctx context.Context) {
 	defer running.Wait()
 	running.Go(func() { w.lostPeers.Run(ctx) })
 	running.Go(func() { w.followBoots(ctx) })
+	running.Go(func() { w.tellDiverted(ctx, protocol.AnnotationMutePeers, w.metrics.mutePeers, w.lostPeers.Mute) })
+	w.tellDiverted(ctx, protocol.AnnotationLostPeers, w.metrics.lostPeers, w.lostPeers.Lost)
+}
+
+// tellDiverted keeps an annotation and a metric up to date with one kind of peers.
+func (w *watcher) tellDiverted(ctx context.Context, annotation string, metric prometheus.Gauge, ordinals func() []int) {
 	var told []int
 	rounds.Repeat(ctx, time.Second, nil, func(ctx context.Context) {
-		lost := w.lostPeers.Lost()
-		w.metrics.lostPeers.Set(float64(len(lost)))
-		report := protocol.LostPeers{Pod: w.options.PodUID, Ordinals: lost}
-		if !slices.Equal(lost, told) && w.tell(ctx, protocol.AnnotationLostPeers, report.String()) {
-			told = lost
+		report := protocol.LostPeers{Pod: w.options.PodUID, Ordinals: ordinals()}
+		metric.Set(float64(len(report.Ordinals)))
+		if !slices.Equal(report.Ordinals, told) && w.tell(ctx, annotation, report.String()) {
+			told = report.Ordinals
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/lone"
@@ -161,7 +162,8 @@ func newWatcher(options Options) (*watcher, error) {
 	})
 	w.fence = fence.New(fence.Options{
 		After: o.FenceAfter, AloneFor: o.FenceAloneFor, Names: o.Names, Ordinal: w.ordinal, Domain: o.Domain, Dial: o.Dial,
-		Kubernetes: o.Kubernetes, Reception: w.lostPeers.Reception, Shared: o.Shared, ServerFiles: o.ServerFiles, Log: o.Log,
+		Kubernetes: o.Kubernetes, Reception: w.lostPeers.Reception, Lost: w.lostPeers.StillLost, Shared: o.Shared, ServerFiles: o.ServerFiles, Log: o.Log,
+		ServerState: func(ctx context.Context) (clusterapi.State, error) { return o.Client(o.Pod).State(ctx) },
 	})
 	w.record = lone.OpenRecord(o.Storage, o.Kubernetes, w.ordinal, o.Log)
 	server := func() lone.Server { return o.Client(o.Pod) }
