@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
@@ -43,8 +45,32 @@ func (c *Cluster) ReadTwoReplicas(ctx context.Context, collection string, shardK
 	if len(keys) > 0 {
 		request = append(request, field{Number: selectorField, Bytes: grpcwire.Encode(keys...)})
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		c.outwaitRefusal(ctx, collection)
+	}()
 	_, err := c.callOwn(ctx, "/qdrant.Points/Get", request...)
 	return err
+}
+
+// refusalTime is far more than a server with CPU time needs for a refusal.
+const refusalTime = 100 * time.Millisecond
+
+// outwaitRefusal returns when a refusal would have come. A read that is not refused can wait for a silent replica, under a lock
+// that each change of a replica's state needs, and searches queue behind that change. A busy server refuses late, so the wait
+// follows a later call that passes the same queue and the same locks, and asks no other peer.
+func (c *Cluster) outwaitRefusal(ctx context.Context, collection string) {
+	if wait.Sleep(ctx, refusalTime) != nil {
+		return
+	}
+	began := time.Now()
+	if _, err := c.callOwn(ctx, "/qdrant.Collections/CollectionClusterInfo", field{Number: collectionField, Bytes: []byte(collection)}); err != nil {
+		<-ctx.Done()
+		return
+	}
+	_ = wait.Sleep(ctx, time.Since(began))
 }
 
 func shardKey(text json.RawMessage) (field, error) {

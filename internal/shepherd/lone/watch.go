@@ -24,7 +24,7 @@ const (
 	tick = 100 * time.Millisecond
 	// askFor is how long the reads go on after the last sign of trouble, and how long a refusal is remembered.
 	askFor = 30 * time.Second
-	// timeout bounds a request. Only the bad state answers at once; otherwise a read waits for silent replicas.
+	// timeout bounds a request.
 	timeout = 3 * time.Second
 	// viewLife is a little more than the interval of the sidecar's main loop, which can block while peers are silent.
 	viewLife = 1250 * time.Millisecond
