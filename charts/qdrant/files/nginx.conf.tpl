@@ -120,15 +120,7 @@ http {
     }
     {{- if .Values.standby.role }}
 
-    # What the other region's follower reads from single peers, as the address on the pod.
-    include /tmp/resolver.conf;
-    map "$request_method $request_uri" $peer {
-        {{- $host := printf "%s-$ordinal.%s" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
-        {{- $pod := print $host ":6333$rest" }}
-        "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot(/partial/manifest)?)?)?)$" {{ $pod }};
-        "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
-        "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|ends\?since=\w*))$" {{ $host }}:6342$rest;
-    }
+    {{ include "qdrant.proxy.peers" . | indent 4 | trim }}
     {{- end }}
     {{- if or $standby $stepsDown }}
 
@@ -306,15 +298,7 @@ http {
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
         }
         {{- if .Values.standby.role }}
-        location ^~ /peers/ {
-            if ($peer = "") {
-                return 403;
-            }
-            {{- if $spread }}
-            proxy_connect_timeout 5s; # no other server can answer
-            {{- end }}
-            proxy_pass {{ include "qdrant.scheme" . }}://$peer;
-        }
+        {{- include "qdrant.proxy.peersLocation" . | nindent 8 }}
         {{- end }}
         # The paths of other services, for health checks that cannot be changed.
         location = /health {
