@@ -578,13 +578,14 @@ performance:
   # @min: 1
   searchTimeoutSec: null
   # -- Maximum number of concurrent automatic shard transfers to a peer, in each collection.
+  # Beside a dead peer each transfer is slow, and a shard takes no writes until it has ended.
   # @type: integer|null
-  # @default: the server's 1
+  # @default: 4 with several peers; the server's own is 1
   # @min: 1
   incomingShardTransfersLimit: null
   # -- Maximum number of concurrent automatic shard transfers from a peer, in each collection.
   # @type: integer|null
-  # @default: the server's 1
+  # @default: the same
   # @min: 1
   outgoingShardTransfersLimit: null
   # -- Updates that each shard queues. When its queue is full, the next update waits, and so does the client that sent

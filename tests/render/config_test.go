@@ -49,6 +49,7 @@ var settings = []setting{
 	{"service.slow_query_secs", `server: {slowQuerySecs: 0.5}`, number("0.5")},
 	{"service.enable_tls", `tls: {mode: strict, existingSecret: s}`, true},
 	{"service.jwt_rbac", `auth: {existingSecret: s, tokens: {shop: {collections: {c: read}}}}`, true},
+	{"cluster.p2p.keepalive_interval_ms", `replicas: 3`, 5000},
 	{"service.enforce_internal_auth", `auth: {existingSecret: s, enforceInternal: true}`, true},
 	{"tls.cert", `tls: {mode: strict, existingSecret: s, certKey: c.pem}`, "/qdrant/tls/c.pem"},
 	{"tls.key", `tls: {mode: strict, existingSecret: s, keyKey: k.pem}`, "/qdrant/tls/k.pem"},

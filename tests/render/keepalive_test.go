@@ -24,8 +24,8 @@ func TestKeepalivesBetweenPeers(t *testing.T) {
 		"declined":            {`{replicas: 3, cluster: {keepaliveSysctls: false}}`, 5000, nil},
 		"the user's interval": {`{replicas: 3, config: {cluster: {p2p: {keepalive_interval_ms: 9000}}}}`, 9000, []string{interval, probes}},
 		"the user's sysctls": {
-			`{replicas: 3, podSecurityContext: {sysctls: [{name: net/ipv4/tcp_keepalive_probes, value: "7"}, {name: net.ipv4.tcp_syncookies, value: "1"}]}}`,
-			5000, []string{"net/ipv4/tcp_keepalive_probes=7", "net.ipv4.tcp_syncookies=1", interval},
+			`{replicas: 3, podSecurityContext: {sysctls: [{name: net.ipv4.tcp_keepalive_probes, value: "7"}, {name: net.ipv4.tcp_syncookies, value: "1"}]}}`,
+			5000, []string{"net.ipv4.tcp_keepalive_probes=7", "net.ipv4.tcp_syncookies=1", interval},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

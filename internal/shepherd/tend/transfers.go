@@ -26,6 +26,9 @@ const idleFor = 6 * time.Hour
 // one that hangs would stop the drain of its peer for as long as idleFor.
 const quietFor = 10 * time.Minute
 
+// lostFor is how long a peer of a transfer may be lost. Its receiver takes no writes meanwhile, and may be needed for them.
+const lostFor = 10 * time.Second
+
 // watched is what was seen of a transfer.
 type watched struct {
 	progress progress
@@ -33,6 +36,8 @@ type watched struct {
 	began, since time.Time
 	// away is since when a peer of the transfer has been away; it is zero while both are there.
 	away time.Time
+	// lost is since when one has been lost, or zero.
+	lost time.Time
 }
 
 // progress is how far a transfer is: what its comment says, and the size of the target's replica.
@@ -79,11 +84,22 @@ func (w watched) seen(at time.Time, now progress, bothThere bool) watched {
 	return w
 }
 
+// seenLost returns what is known after an observation has shown whether a peer of the transfer is lost.
+func (w watched) seenLost(at time.Time, lost bool) watched {
+	w.lost = cmp.Or(w.lost, at)
+	if !lost {
+		w.lost = time.Time{}
+	}
+	return w
+}
+
 // stuck returns why the transfer will not end by itself, or "". A peer must be away, and the transfer without
 // progress, for as long as the patience.
 func (w watched) stuck(at time.Time, patience time.Duration) string {
 	still := at.Sub(w.since)
 	switch {
+	case !w.lost.IsZero() && at.Sub(w.lost) >= lostFor:
+		return "a peer of it is lost"
 	case !w.away.IsZero() && at.Sub(w.away) >= patience && still >= patience:
 		return "a peer of it does not answer"
 	case w.away.IsZero() && still >= idleFor:
@@ -122,9 +138,15 @@ func (l *loop) watchTransfers(p topology.ClusterState) {
 	transfers := map[transferKey]watched{}
 	for _, key := range transferKeys(p) {
 		before := l.transfers[key]
-		transfers[key] = before.seen(p.At, progressOf(p, key, before.progress), isThere(p, key.from) && isThere(p, key.to))
+		transfers[key] = before.seen(p.At, progressOf(p, key, before.progress), isThere(p, key.from) && isThere(p, key.to)).
+			seenLost(p.At, l.isLost(p, key.from) || l.isLost(p, key.to))
 	}
 	l.transfers = transfers
+}
+
+func (l *loop) isLost(p topology.ClusterState, id clusterapi.PeerID) bool {
+	member, known := p.Member(id)
+	return known && !isThere(p, id) && l.snapshot.IsLost(member)
 }
 
 // isThere reports whether a member takes part in the consensus, or may: one that refuses the API key runs. It does not

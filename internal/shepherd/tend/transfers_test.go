@@ -122,3 +122,18 @@ func TestATransferGoesOnWhileItsTargetReportsNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestATransferOfALostPeerEndsAfterTenSeconds(t *testing.T) {
+	t.Parallel()
+	began := time.Unix(0, 0)
+	for lost, want := range map[string]int{"-llllllllllll": 11, "llllll-llllllllllll": 17, "-------------": -1} {
+		w, first := watched{}, -1
+		for second, letter := range lost {
+			at := began.Add(time.Duration(second) * time.Second)
+			if w = w.seen(at, progress{}, false).seenLost(at, letter == 'l'); first < 0 && w.stuck(at, 2*time.Minute) != "" {
+				first = second
+			}
+		}
+		assert.Equal(t, want, first, lost)
+	}
+}

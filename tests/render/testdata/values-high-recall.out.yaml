@@ -62,8 +62,10 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
+        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
+        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -461,7 +463,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 9f0bd4a10e588e94f6def9731305055b478766daaca4ed219b2e193a766ea1c4
+        checksum/config: ee7e42e7c50178240c6d47e1b914a070fb2790fb2bb1201ef4f74c6143034002
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -113,6 +113,8 @@ SIGINT, such a connection would delay each stop by 30 seconds.
 {{- /* The server times a consensus message out after 10 ticks. Shorter ticks must not make that less than a second. */ -}}
 {{- $tick := $v.cluster.tickPeriodMs | default 100 | int -}}
 {{- $messageTicks := lt $tick 100 | ternary (div (add 999 $tick) $tick) nil -}}
+{{- $peered := include "qdrant.mayHavePeers" . | empty | not -}}
+{{- $transfers := $peered | ternary 4 nil -}}
 {{- $rows := list
   (list "log_level" $v.logging.level)
   (list "logger.format" $v.logging.format)
@@ -137,7 +139,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "cluster.enabled" $v.cluster.enabled)
   (list "cluster.p2p.port" 6335)
   (list "cluster.p2p.enable_tls" (and $tls $v.tls.p2p))
-  (list "cluster.p2p.keepalive_interval_ms" (include "qdrant.mayHavePeers" . | empty | ternary nil 5000))
+  (list "cluster.p2p.keepalive_interval_ms" ($peered | ternary 5000 nil))
   (list "cluster.consensus.tick_period_ms" $v.cluster.tickPeriodMs)
   (list "cluster.consensus.message_timeout_ticks" $messageTicks)
   (list "cluster.consensus.bootstrap_timeout_sec" $v.cluster.bootstrapTimeoutSec)
@@ -154,8 +156,8 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "storage.performance.optimizer_cpu_budget" $v.performance.optimizerCpuBudget)
   (list "storage.performance.update_rate_limit" $v.performance.updateRateLimit)
   (list "storage.performance.search_timeout_sec" $v.performance.searchTimeoutSec)
-  (list "storage.performance.incoming_shard_transfers_limit" $v.performance.incomingShardTransfersLimit)
-  (list "storage.performance.outgoing_shard_transfers_limit" $v.performance.outgoingShardTransfersLimit)
+  (list "storage.performance.incoming_shard_transfers_limit" ($v.performance.incomingShardTransfersLimit | default $transfers))
+  (list "storage.performance.outgoing_shard_transfers_limit" ($v.performance.outgoingShardTransfersLimit | default $transfers))
   (list "storage.performance.async_scorer" $v.performance.asyncScorer)
   (list "storage.performance.io_uring" $v.performance.ioUring)
   (list "storage.update_queue_size" $v.performance.updateQueueSize)
