@@ -260,18 +260,22 @@ test-short: $(gotestsum) ## Run the tests of both `make test` and `make test-res
 # The tests on real servers that every change must pass, as PACKAGE:TEST.
 ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
   ./tests/backup:TestARefusedWriteIsNotReplayed \
-  ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC ./tests/faults:TestEachReaction \
-  ./tests/faults:TestShepherdChangesNoPointAndNoAnswer \
+  ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
   ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
   ./tests/internal/ledger:TestSingleDroppedWritesAreNamed \
   ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \
   ./tests/internal/ledger:TestAReplicaThatMissedWritesIsReported ./tests/internal/ledger:TestNothingIsLostWhenOneOfTwoReplicasIsKilled
+# The same in tests/faults, whose binary is also the sidecar, and so has a run of its own with the race detector.
+ESSENTIAL_FAULTS := TestEachReaction TestWritesGoOnWhileAServerHangs TestAReturnUnderWritesLosesNone TestABlackoutErasesNoOnlyCopy \
+  TestShepherdChangesNoPointAndNoAnswer
 # $(call essential,1) are their packages, and $(call essential,2) their names.
 essential = $(sort $(foreach test,$(ESSENTIAL),$(word $(1),$(subst :, ,$(test)))))
+server = QDRANT_BIN="$(or $(QDRANT_BIN),$(BIN)/qdrant)"
 server_tests = $(if $(named),-run '$(RUN)',-short -run '^($(subst $(space),|,$(call essential,2)))$$')
 test-servers: $(gotestsum) $(if $(QDRANT_BIN),,qdrant-binary) ## Run the essential tests on real servers, or all tests of PACKAGES=./tests/backup with them (RUN=pattern). Needs QDRANT_BIN or Docker, and make programs.
-	@$(call gotest,servers,-p 4 -timeout 60m $(server_tests) $(or $(PACKAGES),$(call essential,1)),QDRANT_BIN="$(or $(QDRANT_BIN),$(BIN)/qdrant)"); \
-	$(SUMMARY) $(RESULTS)/servers.json
+	@$(call gotest,servers,-p 4 -timeout 60m $(server_tests) $(or $(PACKAGES),$(call essential,1)),$(server)); \
+	$(if $(named),,$(call gotest,faults,$(race) -short -parallel 3 -timeout 30m -run '^($(subst $(space),|,$(ESSENTIAL_FAULTS)))$$' ./tests/faults,$(server) $(if $(race),CGO_ENABLED=1));) \
+	$(SUMMARY) $(RESULTS)/servers.json $(if $(named),,$(RESULTS)/faults.json)
 
 # With PACKAGES it is one run, whose tag leaves out no test.
 test-all: $(gotestsum) $(if $(PACKAGES),,$(helm) $(BIN)/helm4) ## Run all tests that need only Go, and with QDRANT_BIN all on real servers. The first time compiles Kubernetes.

@@ -3,12 +3,13 @@
 package faults
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 )
 
-// TestEachReaction is the short test of the gate. Its faults follow each other in one release, and none asserts a time.
+// TestEachReaction has faults that follow each other in one release. No test of the gate asserts a time.
 func TestEachReaction(t *testing.T) {
 	r := startRelease(t, setup{essential: true, values: "fence: {afterSeconds: 3}"})
 	r.create("docs", 1, 3, 2)
@@ -38,4 +39,22 @@ func TestEachReaction(t *testing.T) {
 	writer.Stop()
 	heal()
 	assert.NotEmpty(t, p.record())
+	r.awaitActive(reportsRepeatIn)
+	verdict := r.judge(writer)
+	assert.Empty(t, slices.Concat(verdict.Phantoms, verdict.Problems))
+	for id, write := range writer.LostWrites(verdict) {
+		assert.True(t, covers(p.record(), write), "id %d was written at %v, and the record is %s", id, write, p.record())
+	}
+}
+
+func TestAReturnUnderWritesLosesNone(t *testing.T) {
+	r := startRelease(t, setup{essential: true})
+	p, away := r.begin(scene{}), r.pods[2]
+	r.awaitWrites(p.ledgers...) // a replica without clocks would be copied whole
+	away.delete()
+	r.pods[0].load("docs-0", 16, 200, 15)
+	away.start()
+	away.awaitReady()
+	p.endUnharmed()
+	r.command("compare")
 }

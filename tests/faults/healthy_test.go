@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -63,12 +62,7 @@ func rollOut(r *release) {
 	}
 }
 
-func pauseServer(r *release) {
-	p := r.pods[0]
-	p.signal(p.server, syscall.SIGSTOP)
-	r.endure(20 * time.Second)
-	p.signal(p.server, syscall.SIGCONT)
-}
+func pauseServer(r *release) { r.lasting(20*time.Second, freeze(r.pods[0])) }
 
 func loseNode(r *release) {
 	r.pods[0].loseNode()

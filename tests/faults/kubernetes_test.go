@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -37,6 +38,8 @@ func (r *release) serveAPI() string {
 	r.t.Cleanup(func() { _ = server.Close() })
 	return "http://" + listener.Addr().String()
 }
+
+func (r *release) apiPort() string { return r.api[strings.LastIndex(r.api, ":")+1:] }
 
 func (r *release) answerAPI(response http.ResponseWriter, request *http.Request) {
 	action := actionOf(request)

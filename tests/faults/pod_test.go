@@ -14,10 +14,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
@@ -40,6 +42,8 @@ type pod struct {
 	id              clusterapi.PeerID
 	server, sidecar *childprocess.Process
 	reporting       sync.Mutex
+	// deleted is true until its successor is ready.
+	deleted atomic.Bool
 }
 
 // peerID is highest for pod 0, which leads at first.
@@ -66,6 +70,7 @@ func (r *release) newPod(ordinal int) *pod {
 	r.t.Cleanup(func() {
 		p.killAll()
 		_ = syscall.Unmount(p.path("storage"), syscall.MNT_DETACH)
+		assert.NotContains(r.t, p.log("shepherd"), "DATA RACE", p.name)
 		for _, container := range []string{"qdrant", "shepherd"} {
 			r.showLog(container+" of "+p.name, p.log(container))
 		}
@@ -224,10 +229,12 @@ func (p *pod) awaitReady() {
 		return err
 	})
 	p.reportReady(true)
+	p.deleted.Store(false)
 }
 
 // delete ends the pod as the kubelet does.
 func (p *pod) delete() {
+	p.deleted.Store(true)
 	if p.release.plain {
 		require.NoError(p.t, p.server.Stop(time.Minute))
 		return

@@ -123,7 +123,7 @@ func TestABlackoutErasesNoOnlyCopy(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := startRelease(t, setup{})
+			r := startRelease(t, setup{essential: name == "a node is 25 seconds late"})
 			late := r.blackOut()
 			r.endure(25 * time.Second)
 			age(r)

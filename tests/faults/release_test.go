@@ -91,6 +91,8 @@ func startRelease(t testing.TB, s setup) *release {
 	t.Helper()
 	if !s.essential {
 		slowtest.Skip(t)
+	} else if test, is := t.(*testing.T); is && testing.Short() {
+		test.Parallel() // most of their time is spent in waiting
 	}
 	requireNamespaces(t)
 	r := &release{setup: s, t: t, network: newNetwork(t), certificates: t.TempDir()}
@@ -239,7 +241,12 @@ func (r *release) startLedger(config ledger.Config, query string, to ...*pod) *l
 	for _, p := range to {
 		client.URLs = append(client.URLs, p.URL())
 	}
-	config.Stream, config.APIKey, config.StreamSearches = client, apiKey, 1
+	config.Stream, config.StreamSearches = client, 1
+	return r.runLedger(config)
+}
+
+func (r *release) runLedger(config ledger.Config) *ledger.Ledger {
+	config.APIKey = apiKey
 	_, taken := r.hasFirstIDs.LoadOrStore(config.Collection, true)
 	config.FirstIDs = !taken
 	l, err := ledger.Start(r.t.Context(), config)

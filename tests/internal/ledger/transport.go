@@ -54,6 +54,8 @@ type REST struct {
 	Client *http.Client
 	// Query replaces "wait=true" in the writes, for example to add an ordering.
 	Query string
+	// ShardKey is that of all requests, if the collection has shard keys.
+	ShardKey string
 }
 
 // Pool returns a client that keeps its HTTP/1.1 connections open, and opens another one when all are busy. config is
@@ -106,6 +108,9 @@ func (r REST) update(ctx context.Context, turn int, method, route string, reques
 
 // call sends a request to a route below /collections, and decodes the answer.
 func (r REST) call(ctx context.Context, turn int, method, route string, request clusterapi.Object, answer any) error {
+	if r.ShardKey != "" {
+		request["shard_key"] = r.ShardKey
+	}
 	body, err := json.Marshal(request)
 	if err != nil {
 		return fmt.Errorf("encoding %s %s: %w", method, route, err)
