@@ -19,7 +19,7 @@ proxy:
   only: true
   spreadSearches: true
   spreadRequests: true
-  tls: {shareServerCertificate: true}
+  tls: {shareServerCertificate: true, requiredIfStrict: null}
 
 loadBalancer:
   enabled: true

@@ -1,5 +1,5 @@
 # Production: three peers on three hosts. The cluster survives the loss of any one of them.
-# For a new installation, take values-recommended.yaml instead: it adds TLS, the proxy and faster searches.
+# For a new installation, take values-recommended.yaml instead: it adds TLS and faster searches.
 # With the Secret qdrant-keys, and an image in shepherd.image.repository:
 #   helm install q charts/qdrant -f values/values-prod.yaml
 # Backups are off until you configure a bucket: see docs/operations/backup.md.
@@ -100,6 +100,13 @@ storageClass:
 
 service:
   sessionAffinity: {enabled: true}
+
+# For its clients, it keeps an overloaded cluster answering, and refuses incomplete snapshots.
+proxy:
+  enabled: true
+  spreadSearches: true
+  spreadRequests: true
+  tls: {requiredIfStrict: true}
 
 auth:
   existingSecret: qdrant-keys

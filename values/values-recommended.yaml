@@ -119,6 +119,14 @@ storageClass:
 service:
   sessionAffinity: {enabled: true}
 
+# It keeps an overloaded cluster answering, and refuses incomplete snapshots. Clients of the servers' own Services get neither.
+proxy:
+  enabled: true
+  spreadSearches: true
+  spreadRequests: true
+  tls: {shareServerCertificate: true}
+  only: true
+
 auth:
   existingSecret: qdrant-keys
   enforceInternal: true
@@ -160,13 +168,6 @@ metrics:
 
 # Clients find the CA in the ConfigMap q-qdrant-trust. Add the DNS name of the load balancer to tls.extraNames.
 tls: {mode: strict, issuer: shepherd}
-
-proxy:
-  enabled: true
-  only: true
-  spreadSearches: true
-  spreadRequests: true
-  tls: {shareServerCertificate: true}
 
 loadBalancer:
   enabled: true

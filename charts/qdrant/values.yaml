@@ -121,8 +121,9 @@ cluster:
   # @default: the server's 2000
   # @min: 10
   connectionTimeoutMs: null
-  # -- With several peers and no `runtimeClassName`, give the servers' pods two safe sysctls that end a connection to a
-  # dead node within seconds. Without them, a server that hangs before its node dies can stop all writes for minutes.
+  # -- With several peers and no `runtimeClassName`, give the pods of the servers and the proxy safe sysctls that end a
+  # connection to a dead node within seconds. Without them, a server that hangs before its node dies can stop all writes
+  # for minutes.
   # Turn it off if an admission policy or a node refuses sysctls.
   keepaliveSysctls: true
 
@@ -1239,8 +1240,20 @@ proxy:
   # -- Allow administrative requests, such as `/metrics`, full snapshots and changes of the
   # cluster. What the dashboard reads is allowed in any case, if `server.dashboard` is true.
   administration: false
-  # -- Limits for each client. Each pod of the proxy counts separately.
+  # -- Limits for each client, and against overload. Each pod of the proxy counts separately.
   limits:
+    # -- Concurrent writes of points with one key. All keys together get a quarter more. null: 500 for each core of a
+    # server's CPU limit, or else of its request, which counts as at least half a core. More than two pods of the proxy
+    # share the places of two.
+    # @type: integer|null
+    # @min: 1
+    # @max: 100000
+    writes: null
+    # -- The same for searches and the other reads of points. null: 250 for each core.
+    # @type: integer|null
+    # @min: 1
+    # @max: 100000
+    searches: null
     # -- Requests per second from one address.
     # @min: 1
     requestsPerSecond: 2000
@@ -1249,7 +1262,7 @@ proxy:
     burst: 4000
     # -- Concurrent requests from one address. Each gRPC call counts, also on a shared connection.
     # @min: 1
-    connections: 2000
+    connections: 4000
     # -- Requests per second with the same API key. null: no limit.
     # @type: integer|null
     # @min: 1
@@ -1271,6 +1284,9 @@ proxy:
     # -- Without `existingSecret`, serve the certificate of `tls`, which then has the names of the proxy's Services too. The
     # proxy gets the private key of the peers.
     shareServerCertificate: false
+    # -- Refuse a proxy without TLS beside servers with `tls.mode: strict`, unless `proxy.only` is set.
+    # @type: boolean|null
+    requiredIfStrict: null
   # -- Resources of the container.
   resources:
     # -- Requests.

@@ -584,6 +584,7 @@ func proxyWithoutServers(t *testing.T, r *release) {
 		}
 	}
 	r.fires(t, answers("rest: 429 0.000 -"), "QdrantProxyLimitsReached")
+	r.fires(t, answers("rest: 429 0.000 -- writes"), "QdrantOverloaded")
 	r.fires(t, answers("grpc: 200 0.000 14"), "QdrantProxyErrors")
 	r.fires(t, page.Close, "QdrantProxyDown")
 	r.fires(t, func() { r.scrapeNothing(t) }, "QdrantProxyAbsent")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/dns/dnsmessage"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 )
@@ -125,6 +126,12 @@ func (s *sandbox) namespace() string { return fmt.Sprintf("/proc/%d/ns/net", s.h
 
 func (s *sandbox) inside(args ...string) []string {
 	return append([]string{"nsenter", "--net=" + s.namespace()}, args...)
+}
+
+func (s *sandbox) setSysctls(sysctls []corev1.Sysctl) {
+	for _, sysctl := range sysctls {
+		run(s.t, sysctl.Value, s.inside("tee", "/proc/sys/"+strings.ReplaceAll(sysctl.Name, ".", "/"))...)
+	}
 }
 
 // filter replaces the rules for the packets of the namespace in one step. Without rules, all pass.

@@ -167,9 +167,7 @@ func (p *pod) start() {
 func (p *pod) createSandbox() {
 	p.sandbox = p.release.network.newSandbox(p.host())
 	if !p.release.plain {
-		for _, sysctl := range p.release.podSpec().SecurityContext.Sysctls {
-			run(p.t, sysctl.Value, p.inside("tee", "/proc/sys/"+strings.ReplaceAll(sysctl.Name, ".", "/"))...)
-		}
+		p.setSysctls(p.release.podSpec().SecurityContext.Sysctls)
 	}
 	p.release.http.CloseIdleConnections() // those to a dead node would hang
 	p.put("etc/hosts", "127.0.0.1 localhost\n"+p.ip+" "+p.host()+" "+p.name+"\n")

@@ -101,7 +101,7 @@ func startRelease(t testing.TB, s setup) *release {
 		profiles = chart.Scenario("values-prod.yaml")
 	}
 	r.objects = chart.Render(t, s.values, profiles, chart.Below(smallInstallation), chart.Into(shepherdtest.Namespace))
-	trust, err := profile.WriteCertificate(r.certificates, "*."+shepherdtest.Domain)
+	trust, err := profile.WriteCertificate(r.certificates, "*."+shepherdtest.Domain, "q."+shepherdtest.Namespace+".svc.cluster.local")
 	require.NoError(t, err)
 	r.http = ledger.Pool(trust)
 	r.http.Transport.(*http.Transport).DialContext = r.dial

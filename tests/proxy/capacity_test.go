@@ -28,6 +28,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/cpulimit"
 )
 
 const (
@@ -217,7 +218,7 @@ func (c *capacity) rate(pods int, urls ...string) float64 {
 	defer running.Wait()
 	defer stop()
 	for _, server := range c.servers[:pods] {
-		running.Go(func() { c.throttle(ctx, server) })
+		defer cpulimit.Start(c, server.PID(), coresOfPeer)()
 	}
 	var sent, answered atomic.Int64
 	for range 6 * c.holders {
@@ -259,30 +260,9 @@ func (c *capacity) awaitIdle() {
 	}))
 }
 
-// throttle suspends a server while it has used more than its CPU limit. Unlike a cgroup, that needs no privileges.
-func (c *capacity) throttle(ctx context.Context, server *qdrantprocess.Server) {
-	const period, mostSaved = 20 * time.Millisecond, 0.02
-	defer func() { assert.NoError(c, server.Thaw()) }()
-	used, last := c.cpuSeconds(server), time.Now()
-	credit, frozen := 0.0, false
-	for ctx.Err() == nil {
-		now := <-time.After(period)
-		total := c.cpuSeconds(server)
-		credit = min(mostSaved, credit+coresOfPeer*now.Sub(last).Seconds()-(total-used))
-		used, last = total, now
-		switch {
-		case credit < 0 && !frozen:
-			assert.NoError(c, server.Freeze())
-		case credit >= 0 && frozen:
-			assert.NoError(c, server.Thaw())
-		}
-		frozen = credit < 0
-	}
-}
-
 func (c *capacity) cpuSeconds(servers ...*qdrantprocess.Server) (sum float64) {
 	for _, server := range servers {
-		sum += cpuSecondsOf(c.B, server.PID())
+		sum += cpulimit.Seconds(c.B, server.PID())
 	}
 	return sum
 }

@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -10,9 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"github.com/qdrant/go-client/qdrant"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
@@ -22,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/cpulimit"
 )
 
 // way is a server with some parts of the default installation, and what was measured on it in each round.
@@ -136,19 +134,11 @@ func (w *way) search(b *testing.B, clients int, queries [][]float32) []time.Dura
 // cpuSeconds is the CPU time of the server and nginx so far.
 func (w *way) cpuSeconds(b *testing.B) float64 {
 	b.Helper()
-	sum := cpuSecondsOf(b, w.server.PID())
+	sum := cpulimit.Seconds(b, w.server.PID())
 	if w.proxy {
 		for _, worker := range w.nginx.Workers() {
-			sum += cpuSecondsOf(b, worker.PID)
+			sum += cpulimit.Seconds(b, worker.PID)
 		}
 	}
 	return sum
-}
-
-func cpuSecondsOf(b *testing.B, pid int) float64 {
-	b.Helper()
-	process, notFound := procfs.NewProc(pid)
-	status, unread := process.Stat()
-	assert.NoError(b, cmp.Or(notFound, unread))
-	return status.CPUTime()
 }

@@ -54,9 +54,28 @@ groups:
             servers, and their certificates.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyErrors.md
 
+      - alert: QdrantOverloaded
+        expr: |-
+          sum by (namespace, job, kind) (rate(shepherd_proxy_overload_refusals_total{job="shepherd"}[2m]))
+            / on (namespace, job) group_left sum by (namespace, job) (rate(shepherd_proxy_requests_total{job="shepherd"}[2m])) > 0.01
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Qdrant gets more requests than it can take
+          description: >-
+            For 5 minutes, the proxy has refused {{ $labels.kind }}, because the servers had too many in flight. They are
+            {{ $value | humanizePercentage }} of all requests.
+          runbook: >-
+            For searches, add pods. For writes, send batches, or give the servers more CPU or faster disks. If the
+            servers are idle, raise proxy.limits.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantOverloaded.md
+
+      # Refusals for overload have the same status, and the alert above.
       - alert: QdrantProxyLimitsReached
         expr: |-
-          sum by (namespace, job) (rate(shepherd_proxy_requests_total{job="shepherd", status=~"429|8"}[5m]))
+          (sum by (namespace, job) (rate(shepherd_proxy_requests_total{job="shepherd", status=~"429|8"}[5m]))
+            - sum by (namespace, job) (rate(shepherd_proxy_overload_refusals_total{job="shepherd"}[5m])))
             / sum by (namespace, job) (rate(shepherd_proxy_requests_total{job="shepherd"}[5m])) > 0.05
         for: 15m
         labels:

@@ -14,6 +14,8 @@ has just stopped.
 {{- $standby := include "qdrant.standby" . -}}
 {{- $checked := include "qdrant.proxy.checked" . -}}
 {{- $snapshots := $spread | empty | ternary "" "-snapshots" -}}
+{{- $places := include "qdrant.proxy.places" . | fromJson -}}
+{{- $connections := include "qdrant.proxy.workerConnections" . | int -}}
 {{- $errors := dict
   "403" "the proxy does not allow this path"
   "413" "the request is too large"
@@ -25,12 +27,12 @@ has just stopped.
 {{- $steppedDown := "this cluster refuses writes, because the other region was promoted: send them there" -}}
 {{- $grpcWrites := `^/qdrant\.(?!Qdrant/|Snapshots/List|Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$)` -}}
 worker_processes {{ int $proxy.workers }};
-worker_rlimit_nofile 16384; # the soft limit is often 1024, and each call takes two connections
+worker_rlimit_nofile {{ add $connections 1024 }}; # the soft limit is often 1024
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
 pid /tmp/nginx.pid;
 
 events {
-    worker_connections 8192;
+    worker_connections {{ $connections }};
 }
 
 http {
@@ -59,7 +61,7 @@ http {
     }
     log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
     {{- if include "qdrant.proxy.measured" . }}
-    log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status';
+    log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $overloaded';
     {{- end }}
     {{- range $proxy.trustedNetworks }}
     set_real_ip_from {{ . }};
@@ -73,19 +75,20 @@ http {
     {{- with $proxy.limits }}
     limit_req_zone $binary_remote_addr zone=address:10m rate={{ int .requestsPerSecond }}r/s;
     limit_conn_zone $binary_remote_addr zone=connections:10m;
-    {{- with .requestsPerSecondOfKey }}
     # The key that the server reads: the first api-key, or else the token.
     map "$http_api_key|$http_authorization" $key {
         "~^(?<first>[^,|]+)" $first;
         "~^\|Bearer (?<bearer>[^,]+)" $bearer;
     }
+    {{- with .requestsPerSecondOfKey }}
     limit_req_zone $key zone=key:10m rate={{ int . }}r/s;
     {{- end }}
     {{- end }}
+    {{- include "qdrant.proxy.overloadZones" . | nindent 4 }}
     limit_req_status 429;
     limit_conn_status 429;
     client_header_timeout 10s;
-    client_max_body_size {{ int .Values.server.maxRequestSizeMb }}m;
+    client_max_body_size {{ include "qdrant.maxRequestSizeMb" . }}m;
 
     # What a browser may do with an answer: nothing, apart from the dashboard.
     map $uri $policy {
@@ -184,7 +187,7 @@ http {
         {{- range until $tries }}
         server {{ $upstream }}:6333 max_fails=0;
         {{- end }}
-        keepalive 32;
+        keepalive {{ int $places.writes }}; # with fewer, a burst pays a TLS handshake for each request
         keepalive_time 5m; # new servers get their share
         keepalive_timeout 4s; # without shepherd, the server closes idle connections after 5 seconds
     }
@@ -192,7 +195,7 @@ http {
         {{- range until $tries }}
         server {{ $upstream }}:6334 max_fails=0;
         {{- end }}
-        keepalive 32;
+        keepalive {{ int $places.writes }};
         keepalive_time 5m;
         {{- if $spread }}
         keepalive_timeout 4s; # a call on an idle connection to a lost node hangs
@@ -222,10 +225,10 @@ http {
         {{- range until 15 }}
         server {{ include "qdrant.proxy.searches" $ }}:{{ $port }} max_fails=0;
         {{- end }}
-        keepalive 32;
+        keepalive {{ int $places.searches }};
         keepalive_requests 100;
-        keepalive_time 1s;
-        keepalive_timeout 4s;
+        keepalive_time 3s;
+        keepalive_timeout 2s;
     }
     {{- end }}
     {{- end }}
@@ -283,6 +286,7 @@ http {
         {{- include "qdrant.proxy.requestHeaders" . | nindent 8 }}
         proxy_connect_timeout {{ $connectTimeout }};
         proxy_read_timeout 5m;
+        proxy_socket_keepalive on; # frees the places of the requests that a dead node has
         # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
         proxy_next_upstream_timeout 15s;
         # Nothing is stored here: a client without a key could fill the disk.
@@ -309,10 +313,15 @@ http {
         }
         {{- if $proxy.spreadSearches }}
         location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+            {{- include "qdrant.proxy.holdPlace" . | nindent 12 }}
             proxy_connect_timeout 1s;
             proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
         }
         {{- end }}
+        location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+            {{- include "qdrant.proxy.holdPlace" . | nindent 12 }}
+            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+        }
         # Snapshots have any size, and take their time.
         location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
             client_max_body_size 0;
@@ -414,6 +423,7 @@ http {
         grpc_connect_timeout {{ $connectTimeout }};
         grpc_read_timeout 5m;
         grpc_send_timeout 5m;
+        grpc_socket_keepalive on;
         {{- if $secure }}
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
         {{- end }}

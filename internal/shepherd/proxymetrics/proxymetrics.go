@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,6 +42,10 @@ func Run(ctx context.Context, options Options) error {
 		Name: "shepherd_proxy_request_duration_seconds", Help: "Time from the first byte of a request to the last byte of its response, by API.",
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10, 60},
 	}, []string{"api"})
+	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "shepherd_proxy_overload_refusals_total",
+		Help: "Requests that the proxy refused because the servers had too many of their kind in flight: writes, or searches and other reads.",
+	}, []string{"kind"})
 	// The first increase of a series is visible only if the series exists before.
 	for api, statuses := range map[string][]string{"rest": {"200", "429", "502", "504"}, "grpc": {"0", "4", "8", "14"}} {
 		duration.WithLabelValues(api)
@@ -48,7 +53,10 @@ func Run(ctx context.Context, options Options) error {
 			requests.WithLabelValues(api, status)
 		}
 	}
-	for _, c := range []prometheus.Collector{requests, duration, newState(options)} {
+	for _, kind := range kinds {
+		refusals.WithLabelValues(kind)
+	}
+	for _, c := range []prometheus.Collector{requests, duration, refusals, newState(options)} {
 		if err := options.Registerer.Register(c); err != nil {
 			return err
 		}
@@ -83,6 +91,9 @@ func Run(ctx context.Context, options Options) error {
 		}
 		requests.WithLabelValues(r.api, r.status).Inc()
 		duration.WithLabelValues(r.api).Observe(r.duration.Seconds())
+		if r.overloaded != "" {
+			refusals.WithLabelValues(r.overloaded).Inc()
+		}
 	}
 }
 
@@ -90,10 +101,16 @@ func Run(ctx context.Context, options Options) error {
 type request struct {
 	api, status string
 	duration    time.Duration
+	// overloaded is the kind of a request that was refused for overload.
+	overloaded string
 }
 
+// kinds each have a limit on the requests in flight.
+var kinds = []string{"writes", "searches"}
+
 // parse reads a line such as "<190>Dec 23 04:46:15 rest: 200 0.003 -": nginx' tag is the API, and after it come the HTTP
-// status, the seconds and the gRPC code, with a dash for each place where nginx found none.
+// status, the seconds and the gRPC code, with a dash for each place where nginx found none. After a refusal for overload, the
+// kind of the request follows.
 func parse(line []byte) (request, error) {
 	// The time has colons too, but no space after them.
 	head, fields, found := bytes.Cut(line, []byte(": "))
@@ -116,5 +133,9 @@ func parse(line []byte) (request, error) {
 			status = code
 		}
 	}
-	return request{api: api, status: strconv.FormatUint(status, 10), duration: time.Duration(seconds * float64(time.Second))}, nil
+	r := request{api: api, status: strconv.FormatUint(status, 10), duration: time.Duration(seconds * float64(time.Second))}
+	if last := values[len(values)-1]; slices.Contains(kinds, last) {
+		r.overloaded = last
+	}
+	return r, nil
 }

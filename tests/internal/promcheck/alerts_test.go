@@ -579,14 +579,8 @@ var alertCases = map[string]struct {
 			proxy("shepherd_proxy_requests_total", `, api="rest", status="200"`, "0x90") + proxy("shepherd_proxy_requests_total", `, api="rest", status="502"`, "0x90"),
 		},
 	},
-	"QdrantProxyLimitsReached": {
-		fires: []string{
-			proxy("shepherd_proxy_requests_total", `, api="rest", status="200"`, "0+90x90") + proxy("shepherd_proxy_requests_total", `, api="rest", status="429"`, "0+10x90"),
-		},
-		silent: []string{
-			proxy("shepherd_proxy_requests_total", `, api="rest", status="200"`, "0+99x90") + proxy("shepherd_proxy_requests_total", `, api="rest", status="429"`, "0+1x90"),
-		},
-	},
+	"QdrantOverloaded":         {fires: []string{refusals(10, 10)}, silent: []string{refusals(10, 0), refusals(0, 0)}},
+	"QdrantProxyLimitsReached": {fires: []string{refusals(10, 0)}, silent: []string{refusals(1, 0), refusals(10, 10)}},
 	"QdrantProxyCertificateExpires": {
 		fires:  []string{proxy("shepherd_proxy_certificate_expiry_timestamp_seconds", "", "86400x90")},
 		silent: []string{proxy("shepherd_proxy_certificate_expiry_timestamp_seconds", "", "864000x90")},
@@ -763,4 +757,11 @@ func indented(series string) string {
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// refusals has the series of a proxy that refuses some percent of the requests, and some of those for overload.
+func refusals(all, overload int) string {
+	return proxy("shepherd_proxy_requests_total", `, api="rest", status="200"`, fmt.Sprintf("0+%dx90", 100-all)) +
+		proxy("shepherd_proxy_requests_total", `, api="rest", status="429"`, fmt.Sprintf("0+%dx90", all)) +
+		proxy("shepherd_proxy_overload_refusals_total", `, kind="writes"`, fmt.Sprintf("0+%dx90", overload))
 }

@@ -113,6 +113,6 @@ var (
 // TestGoldenConfigurationOfCompose: compose.proxy.yaml uses the proxy's configuration as the chart renders it.
 func TestGoldenConfigurationOfCompose(t *testing.T) {
 	t.Parallel()
-	o := chart.Render(t, `proxy: {enabled: true}`, chart.Named("qdrant"))
+	o := chart.Render(t, `proxy: {enabled: true, limits: {writes: 2000, searches: 1000}}`, chart.Named("qdrant")) // its server has no CPU limit
 	golden.Check(t, filepath.Join(chart.Root(), "compose", "proxy", "nginx.conf"), []byte(o.ConfigMap(t, "qdrant-proxy").Data["nginx.conf"]+"\n"))
 }

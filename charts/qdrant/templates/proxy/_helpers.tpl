@@ -162,6 +162,7 @@ limit_req zone=key burst={{ int .burst }} nodelay;
 {{- end }}
 limit_conn connections {{ int .connections }};
 {{- end }}
+{{ include "qdrant.proxy.overloadLimits" . | trim }}
 {{- end }}
 
 {{/*

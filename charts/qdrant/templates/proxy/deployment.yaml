@@ -43,7 +43,9 @@ spec:
               {{- include "qdrant.proxy.selectorLabels" . | nindent 14 }}
       {{- end }}
       securityContext:
-        {{- omit .Values.podSecurityContext "fsGroupChangePolicy" | toYaml | nindent 8 }}
+        {{- /* nginx has no setting for the time of the first probe. */}}
+        {{- $idle := dict "net.ipv4.tcp_keepalive_time" "3" }}
+        {{- include "qdrant.withKeepalive" (dict "root" . "context" (omit .Values.podSecurityContext "fsGroupChangePolicy") "more" $idle) | nindent 8 }}
       # Calls that are under way have this long to end.
       terminationGracePeriodSeconds: 120
       {{- $gated := eq (toString .Values.standby.role) "primary" }}

@@ -57,6 +57,15 @@ two of two replicas would refuse writes in every restart, so the default follows
 {{- end -}}
 {{- end }}
 
+{{/* The size of a request that the servers take. A variable wins over their file. One from a Secret or a ConfigMap is unknown. */}}
+{{- define "qdrant.maxRequestSizeMb" -}}
+{{- $size := dig "service" "max_request_size_mb" .Values.server.maxRequestSizeMb (include "qdrant.config" . | fromYaml) -}}
+{{- range .Values.extraEnv -}}
+{{- if and (eq (.name | toString | upper) "QDRANT__SERVICE__MAX_REQUEST_SIZE_MB") (int .value) }}{{ $size = .value }}{{ end -}}
+{{- end -}}
+{{- int $size -}}
+{{- end }}
+
 {{/*
 The methods of collection.quantization that count, as JSON. The server exits on a method that is null. Helm merges maps, so
 another method replaces the `scalar` that the profiles set: from this value, from `config` or from `extraEnv`. Any other

@@ -39,11 +39,20 @@ Qdrant's TLS handshake with a peer has no timeout. If that peer hangs and its no
 handshake, which takes twelve minutes with the kernel's defaults. A sandbox such as gVisor may refuse the sysctls.
 */}}
 {{- define "qdrant.pod.securityContext" -}}
-{{- $context := deepCopy .Values.podSecurityContext -}}
-{{- if and .Values.cluster.keepaliveSysctls (include "qdrant.mayHavePeers" .) (not .Values.runtimeClassName) -}}
+{{- include "qdrant.withKeepalive" (dict "root" . "context" .Values.podSecurityContext) -}}
+{{- end }}
+
+{{/*
+A pod's security context with the sysctls of TCP's keepalive. `more` has further ones.
+Usage: {{ include "qdrant.withKeepalive" (dict "root" . "context" .Values.podSecurityContext) }}
+*/}}
+{{- define "qdrant.withKeepalive" -}}
+{{- if not .root }}{{ fail "qdrant.withKeepalive: needs root" }}{{ end -}}
+{{- $context := deepCopy .context -}}
+{{- if and .root.Values.cluster.keepaliveSysctls (include "qdrant.mayHavePeers" .root) (not .root.Values.runtimeClassName) -}}
 {{- $sysctls := $context.sysctls | default list -}}
 {{- $given := toJson $sysctls | replace "/" "." -}}
-{{- range $name, $value := dict "net.ipv4.tcp_keepalive_intvl" "2" "net.ipv4.tcp_keepalive_probes" "3" -}}
+{{- range $name, $value := merge (dict "net.ipv4.tcp_keepalive_intvl" "2" "net.ipv4.tcp_keepalive_probes" "3") (.more | default dict) -}}
 {{- if not (contains (quote $name) $given) }}{{ $sysctls = append $sysctls (dict "name" $name "value" $value) }}{{ end -}}
 {{- end -}}
 {{- $_ := set $context "sysctls" $sysctls -}}

@@ -24,11 +24,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{/*
 What the probe connects to: "proxy" or "servers", or empty without a probe. It takes the way of the clients, but it neither
-speaks the PROXY protocol nor knows the names in a certificate of the user.
+speaks the PROXY protocol nor knows the names in a certificate of the user, and it avoids plain text where it can.
 */}}
 {{- define "qdrant.slo.via" -}}
 {{- if include "qdrant.slo.enabled" . }}
-{{- with .Values.proxy }}{{ if and .enabled .only (not .proxyProtocol) (not .tls.existingSecret) }}proxy{{ else }}servers{{ end }}{{ end }}
+{{- $plainBesideTLS := and (eq .Values.tls.mode "strict") (not (include "qdrant.entrance.tls" .)) }}
+{{- with .Values.proxy }}{{ if and .enabled (or .only (not $plainBesideTLS)) (not .proxyProtocol) (not .tls.existingSecret) }}proxy{{ else }}servers{{ end }}{{ end }}
 {{- end }}
 {{- end }}
 

@@ -13,6 +13,9 @@
 {{- if and (include "qdrant.proxy.tls.shared" .) (ne $v.tls.mode "strict") -}}
 {{- $wrong = append $wrong "proxy.tls.shareServerCertificate: the servers have no certificate; set tls.mode=strict, or proxy.tls.existingSecret" -}}
 {{- end -}}
+{{- if and $v.proxy.tls.requiredIfStrict (eq $v.tls.mode "strict") (not $v.proxy.only) (not (include "qdrant.entrance.tls" .)) -}}
+{{- $wrong = append $wrong "proxy.tls: the servers accept only TLS, and the proxy would be a way in without it; set proxy.tls.shareServerCertificate=true or proxy.tls.existingSecret, or proxy.enabled=false to keep the servers as the entrance, or proxy.tls.requiredIfStrict=false to allow plain text" -}}
+{{- end -}}
 {{- if and $v.proxy.proxyProtocol (not $v.proxy.trustedNetworks) -}}
 {{- $wrong = append $wrong "proxy.proxyProtocol: the proxy takes the client's address only from networks that it trusts; add that of the load balancer to proxy.trustedNetworks" -}}
 {{- end -}}

@@ -62,6 +62,11 @@ var releaseRows = []row{
 			},
 		},
 		{
+			id: 91, title: "Refusals for overload", unit: "reqps",
+			about:   "Requests that the proxy refused because the servers had too many of their kind in flight.",
+			queries: []query{{"{{kind}}", `sum by (kind) (rate(shepherd_proxy_overload_refusals_total{SHEPHERD}[$__rate_interval]))`}},
+		},
+		{
 			id: 58, title: "Connections to the proxy",
 			about:   "Open connections of clients, by what nginx does with them.",
 			queries: []query{{"{{state}}", `sum by (state) (shepherd_proxy_connections{SHEPHERD})`}},

@@ -58,6 +58,8 @@ func overlay(base, over *yaml.Node) {
 		switch {
 		case i < 0:
 			base.Content = append(base.Content, key, value)
+		case value.Tag == "!!null": // as with Helm, the chart's default applies again
+			base.Content = slices.Delete(base.Content, i, i+2)
 		case value.Kind == yaml.MappingNode && base.Content[i+1].Kind == yaml.MappingNode:
 			base.Content[i].HeadComment = strings.TrimSpace(base.Content[i].HeadComment + "\n" + key.HeadComment)
 			overlay(base.Content[i+1], value)
