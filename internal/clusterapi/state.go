@@ -47,6 +47,8 @@ type CollectionState struct {
 	Transfers []Transfer
 	// Resharding is true while a resharding is in progress.
 	Resharding bool
+	// Unlisted are the shards of which this peer has points, although the consensus gives it no replica.
+	Unlisted []ShardID
 }
 
 // State returns this peer's state from its telemetry, the only answer with the start time of the process and the
@@ -101,6 +103,7 @@ func (w *wireState) state() State {
 	}
 	for i := range s.Collections {
 		c := &s.Collections[i]
+		c.Unlisted = unlisted(c.Replicas, s.PeerID)
 		for j := range c.Replicas {
 			r := &c.Replicas[j]
 			// A server without cluster mode does not report its id, but it has only its own replicas.
@@ -138,4 +141,20 @@ func (w *wireCollection) state() CollectionState {
 		Transfers:              w.Transfers,
 		Resharding:             len(w.Resharding) > 0,
 	}
+}
+
+// unlisted takes the replicas as they were decoded: those of a shard are adjacent, and each has the points of the local one.
+func unlisted(replicas []Replica, own PeerID) (shards []ShardID) {
+	listed := false
+	for i, r := range replicas {
+		listed = listed || r.Peer == own || own == 0
+		if i+1 < len(replicas) && replicas[i+1].Shard == r.Shard {
+			continue
+		}
+		if !listed && r.Points > 0 {
+			shards = append(shards, r.Shard)
+		}
+		listed = false
+	}
+	return shards
 }

@@ -262,7 +262,7 @@ func differingReplicas(t *testing.T, r *release) {
 	r.managedServers(t, c)
 	r.fires(t, func() {
 		send(t, http.StatusOK, http.MethodPut, words+"/shards/0/snapshots/recover?wait=true", `{"priority": "no_sync", "location": "`+empty+`"}`)
-	}, "ShepherdReplicasDiffer")
+	}, "ShepherdReplicasDiffer", "ShepherdRestoreUnfinished")
 }
 
 // collectionWithoutGraph has few vectors, which are so wide that the collection is large.

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
@@ -32,7 +33,7 @@ type proxy struct {
 	*sandbox
 	release    *release
 	host, home string
-	nginx      *childprocess.Process
+	containers map[string]*childprocess.Process
 }
 
 // startProxies starts two, with Services that offer the pod of a lost node for good.
@@ -42,7 +43,7 @@ func (r *release) startProxies() (proxies []*proxy) {
 		r.t.Skip("SKIP:", err)
 	}
 	for i := range 2 {
-		p := &proxy{release: r, host: fmt.Sprintf("proxy-%d.%s", i, shepherdtest.Domain), home: r.t.TempDir()}
+		p := &proxy{release: r, host: fmt.Sprintf("proxy-%d.%s", i, shepherdtest.Domain), home: r.t.TempDir(), containers: map[string]*childprocess.Process{}}
 		p.sandbox = r.network.newSandbox(p.host)
 		p.start(nginx)
 		proxies = append(proxies, p)
@@ -94,8 +95,9 @@ func (p *proxy) start(nginx string) {
 		"/servers/", r.certificates+"/", "/authorities/", r.certificates+"/", "/tls/", r.certificates+"/", "default /tls;", "default "+r.certificates+";",
 	)
 	for name, text := range map[string]string{
-		"hosts":      fmt.Sprintf("127.0.0.1 localhost\n%s q-upstream q-searches\n%s q-snapshots\n", allServers, firstServer),
-		"nginx.conf": local.Replace(r.objects.ConfigMap(p.t, "q-proxy").Data["nginx.conf"]),
+		"hosts":       fmt.Sprintf("127.0.0.1 localhost\n%s q-upstream q-searches\n%s q-snapshots\n", allServers, firstServer),
+		"resolv.conf": "nameserver " + r.network.address(1) + "\n",
+		"nginx.conf":  local.Replace(r.objects.ConfigMap(p.t, "q-proxy").Data["nginx.conf"]),
 	} {
 		require.NoError(p.t, os.WriteFile(filepath.Join(p.home, name), []byte(text), 0o600))
 	}
@@ -108,7 +110,7 @@ func (p *proxy) start(nginx string) {
 		}
 		p.exec(sidecar.Name, env, append([]string{self}, sidecar.Args...)...)
 	}
-	p.nginx = p.exec("nginx", nil, nginx, "-e", "stderr", "-c", p.home+"/nginx.conf", "-g", "daemon off; user root root;")
+	p.exec("nginx", nil, nginx, "-e", "stderr", "-c", p.home+"/nginx.conf", "-g", "daemon off; user root root;")
 	poll.Eventually(p.t, "the proxy "+p.host, func(ctx context.Context) error {
 		for _, port := range []string{"8080", "6338"} {
 			if _, err := resttest.Send(ctx, r.http, "", http.MethodGet, "http://"+p.host+":"+port+"/healthz", nil); err != nil {
@@ -119,8 +121,8 @@ func (p *proxy) start(nginx string) {
 	})
 }
 
-func (p *proxy) exec(container string, env []string, args ...string) *childprocess.Process {
-	args = p.inside(append([]string{"unshare", "--mount", "sh", "-c", `mount -n --bind hosts /etc/hosts && exec "$@"`, "sh"}, args...)...)
+func (p *proxy) exec(container string, env []string, args ...string) {
+	args = p.inside(append([]string{"unshare", "--mount", "sh", "-c", `mount -n --bind hosts /etc/hosts && mount -n --bind resolv.conf /etc/resolv.conf && exec "$@"`, "sh"}, args...)...)
 	command := exec.Command(args[0], args[1:]...)
 	command.Dir, command.Env = p.home, append(env, "PATH="+os.Getenv("PATH"))
 	log := filepath.Join(p.home, container+".log")
@@ -131,7 +133,16 @@ func (p *proxy) exec(container string, env []string, args ...string) *childproce
 		text, _ := os.ReadFile(log)
 		p.release.showLog(container+" of "+p.host, string(text))
 	})
-	return process
+	p.containers[container] = process
+}
+
+// peakMiB returns the most memory that the first process of a container has had.
+func (p *proxy) peakMiB(container string) float64 {
+	process, err := procfs.NewProc(p.containers[container].Process.Pid)
+	require.NoError(p.t, err)
+	status, err := process.NewStatus()
+	require.NoError(p.t, err)
+	return float64(status.VmHWM-status.RssFile) / (1 << 20)
 }
 
 func (p *proxy) url() string { return p.release.scheme() + "://" + p.host + ":6333" }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"mime/multipart"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -138,4 +139,69 @@ func TestARequestThatCannotBeCheckedCanBeRepeated(t *testing.T) {
 	}
 	_, err := db.CreateSnapshot(t.Context(), "c")
 	assert.Equal(t, codes.Unavailable, status.Code(err), "%v", err)
+}
+
+func TestWithoutItsChecksTheProxyRefusesWhatNeedsThem(t *testing.T) {
+	t.Parallel()
+	i := install(t, "")
+	i.must(t, "PUT", "/collections/c?timeout=60", `{"shard_number": 1}`)
+	require.NoError(t, i.StopChecks())
+	const text = "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"
+	for _, request := range []string{
+		"PATCH /collections/c", "PATCH /%63ollections/c", "DELETE /collections/c/", "DELETE /collections/c/%76ectors/v", "PUT /collections/a%2Fb/vectors/v",
+		"POST /collections/c/%73napshots", "POST /collections/a%2Fb/snapshots", "POST //collections/c/snapshots/%75pload", "PUT /collections/c/snapshots/recover",
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		answer := i.send(t, method, path, `{}`)
+		assert.Equal(t, http.StatusServiceUnavailable, answer.StatusCode, request)
+		assert.Contains(t, answer.Text, text, request)
+	}
+	err := i.grpcClient(t).DeleteCollection(t.Context(), "c")
+	assert.Equal(t, codes.Unavailable, status.Code(err))
+	assert.ErrorContains(t, err, text)
+	assert.Equal(t, http.StatusBadRequest, i.send(t, "PUT", "/collections/c/points/vectors/", `{}`).StatusCode, "a write needs no check")
+	assert.Equal(t, http.StatusOK, i.send(t, "DELETE", "/collections/c", "", "X-Skip-Checks", "true").StatusCode)
+}
+
+// TestWhichSnapshotsARestoreAccepts: a server compares the vectors' on_disk in a snapshot with that of the collection, which has
+// got the release's default unless its request had one.
+func TestWhichSnapshotsARestoreAccepts(t *testing.T) {
+	slowtest.Skip(t)
+	cached, cold := install(t, ""), install(t, "collection: {vectorsMemory: cold}")
+	create := func(name, more string) {
+		cached.must(t, "PUT", "/collections/"+name+"?timeout=60", `{"shard_number": 1, "vectors": {"size": 64, "distance": "Dot"`+more+`}}`)
+	}
+	upload := func(to installation, name, snapshot, skip string) int {
+		form, contentType := asForm(t, snapshot)
+		return to.send(t, "POST", "/collections/"+name+"/snapshots/upload", form, "Content-Type", contentType, "X-Skip-Checks", skip).StatusCode
+	}
+	create("earlier", `, "on_disk": false`)
+	create("new", "")
+	_, earlier := cached.download(t, "earlier")
+	_, current := cached.download(t, "new")
+
+	assert.Equal(t, http.StatusOK, upload(cached, "a", earlier, "false"))
+	create("b", "")
+	assert.Equal(t, http.StatusBadRequest, upload(cached, "b", earlier, "true"), "a collection that was created first")
+	create("c", `, "on_disk": false`)
+	assert.Equal(t, http.StatusOK, upload(cached, "c", earlier, "true"))
+
+	assert.Equal(t, http.StatusBadRequest, upload(cold, "d", current, "false"), "a release that has a default")
+	cached.must(t, "PATCH", "/collections/new", `{"vectors": {"": {"on_disk": false}}}`)
+	_, current = cached.download(t, "new")
+	assert.Equal(t, http.StatusOK, upload(cold, "e", current, "false"))
+}
+
+func TestAMemmapThresholdCountsUnlessOnDiskIsSet(t *testing.T) {
+	slowtest.Skip(t)
+	i := install(t, "")
+	for name, c := range map[string]struct{ more, storage string }{"unset": {"", "Mmap"}, "set": {`, "on_disk": false`, "InRamMmap"}} {
+		i.must(t, "PUT", "/collections/c?timeout=60", `{"shard_number": 1, "vectors": {"size": 64, "distance": "Dot"`+c.more+`},
+			"optimizers_config": {"memmap_threshold": 10, "indexing_threshold": 10}}`)
+		i.fill(t, "c", 0, 100)
+		patiently.EventuallyTrue(t, "a segment of the type "+c.storage+" with on_disk "+name, func() bool {
+			return strings.Contains(i.must(t, "GET", "/telemetry?details_level=4", ""), `"storage_type":"`+c.storage+`"`)
+		})
+		i.must(t, "DELETE", "/collections/c", "")
+	}
 }

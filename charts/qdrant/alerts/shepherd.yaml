@@ -300,6 +300,20 @@ groups:
             /shepherd status and the Events of the StatefulSet describe the problem and the options, with the command.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNeedsAttention.md
 
+      - alert: ShepherdRestoreUnfinished
+        expr: max by (namespace, job, collection) (shepherd_unfinished_restore{job="shepherd"}) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: An empty replica of {{ $labels.collection }} serves beside one with points
+          description: >-
+            For 10 minutes, a shard of collection {{ $labels.collection }} has had an Active replica without points, so
+            searches miss them. An election during the restore of a snapshot leaves that.
+          runbook: >-
+            If the collection was just restored, delete it, and restore it again. Otherwise compare its replicas.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdRestoreUnfinished.md
+
       - alert: ShepherdReplicasDiffer
         expr: sum by (namespace, job, collection) (shepherd_differing_points{job="shepherd"}) > 0
         for: 10m

@@ -22,6 +22,7 @@ has just stopped.
   "429" "too many requests"
   "502" "no server answers"
   "504" "the server has not answered in time" -}}
+{{- $unchecked := "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true" -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 {{- $stepsDown := include "qdrant.standby.stepsDown" . -}}
 {{- $steppedDown := "this cluster refuses writes, because the other region was promoted: send them there" -}}
@@ -155,21 +156,13 @@ http {
         {{- end }}
     }
 {{ if $checked }}
-    # The internal location of a request that shepherd checks. $uri would split the name of an alias at an encoded slash.
-    map "$http_x_skip_checks $request_method $request_uri" $route {
-        {{- if $spread }}
-        "~ (PUT|DELETE) /+collections/+[^/?]+/*(\?|$)" /proxy/first-pod;
-        "~ GET /+collections/+[^/?]+/+exists/*(\?|$)" /proxy/first-pod;
-        {{- end }}
+    # The requests that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
+    map "$http_x_skip_checks $request_method $uri" $checked {
         "~^true " "";
-        "~ PATCH /+collections/+[^/?]+/*(\?|$)" /proxy/checked;
-        "~ (PUT|DELETE) /+collections/+[^/?]+/+vectors/" /proxy/checked;
-        "~ POST /+collections/+[^/?]+/+snapshots/*(\?|$)" /proxy/checked;
-        "~ (POST|PUT) /+collections/+[^/?]+/+snapshots/+(upload|recover)/*(\?|$)" /proxy/recovery;
-    }
-    map $refusal $refusal_text {
-        "" '{"status":{"error":"the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"},"time":0}';
-        default $refusal;
+        "~ PATCH /collections/" yes;
+        "~ DELETE /collections/[^/]+/?$" yes;
+        "~(?s) (PUT|DELETE) /collections/.+/vectors/." yes;
+        "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" yes;
     }
     upstream checks {
         server 127.0.0.1:6341 max_fails=0;
@@ -281,6 +274,11 @@ http {
             return 403 '{"status":{"error":"{{ $steppedDown }}"},"time":0}';
         }
         {{- end }}
+        {{- if $checked }}
+        if ($checked) {
+            rewrite ^ /proxy/checked last;
+        }
+        {{- end }}
 
         proxy_http_version 1.1;
         {{- include "qdrant.proxy.requestHeaders" . | nindent 8 }}
@@ -296,9 +294,6 @@ http {
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "proxy") | nindent 8 }}
         {{- end }}
         location / {
-            {{- if $checked }}
-            {{- include "qdrant.proxy.route" . | nindent 12 }}
-            {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
         }
         {{- if .Values.standby.role }}
@@ -329,59 +324,24 @@ http {
             {{- if $spread }}
             proxy_connect_timeout 4s;
             {{- end }}
-            {{- if $checked }}
-            {{- include "qdrant.proxy.route" . | nindent 12 }}
-            {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }};
         }
         {{- if $checked }}
-        {{- if $spread }}
-        # A server answers a delete before the others have applied it, so they would still say that the collection exists.
-        location = /proxy/first-pod {
-            internal;
-            proxy_pass {{ include "qdrant.scheme" . }}://rest-snapshots$request_uri;
-        }
-        {{- end }}
-        # Shepherd passes these on itself. A snapshot takes its time.
+        # Shepherd passes these on itself, and limits their size. A snapshot takes its time.
         location = /proxy/checked {
             internal;
+            client_max_body_size 0;
             proxy_read_timeout 1h;
+            lingering_time 1h; # most clients read a refusal only after they have sent the whole snapshot
+            {{- range list 429 504 }}
+            error_page {{ . }} @{{ . }};
+            {{- end }}
+            error_page 502 = @unchecked;
             proxy_pass http://checks$request_uri;
         }
-        # Shepherd is only asked, and never gets the snapshot.
-        location = /proxy/recovery {
-            internal;
-            client_max_body_size 0;
-            auth_request /proxy/may-recover;
-            auth_request_set $refusal_status $upstream_status;
-            auth_request_set $refusal $upstream_http_x_refusal;
-            # auth_request turns all other refusals into 500.
-            error_page 401 403 500 = @refused;
-            {{- range $code, $_ := omit $errors "403" }}
-            error_page {{ $code }} @{{ $code }};
-            {{- end }}
-            proxy_read_timeout 1h;
-            {{- if $spread }}
-            proxy_connect_timeout 4s;
-            {{- end }}
-            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }}$request_uri;
-        }
-        location = /proxy/may-recover {
-            internal;
-            client_max_body_size 0;
-            proxy_pass_request_body off;
-            {{- include "qdrant.proxy.requestHeaders" . | nindent 12 }}
-            proxy_set_header Content-Length "";
-            proxy_pass http://checks$request_uri;
-        }
-        location @refused {
-            lingering_time 1h; # most clients read the answer only after they have sent the whole snapshot
-            {{- range list 401 403 409 }}
-            if ($refusal_status = {{ . }}) {
-                return {{ . }} $refusal_text;
-            }
-            {{- end }}
-            return 503 $refusal_text;
+        location @unchecked {
+            lingering_time 1h;
+            return 503 '{"status":{"error":"{{ $unchecked }}"},"time":0}';
         }
         {{- end }}
     }
@@ -451,12 +411,15 @@ http {
         }
         {{- end }}
         {{- if $checked }}
-        {{- if $spread }}
-        location ~ ^/qdrant\.Collections/(Create|Delete|CollectionExists)$ {
-            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-snapshots;
+        location = /status/unchecked {
+            internal;
+            default_type application/grpc;
+            add_header X-Request-Id $id always;
+            add_header grpc-status 14 always;
+            add_header grpc-message "{{ $unchecked }}" always;
+            return 200 "";
         }
-        {{- end }}
-        location ~ ^/qdrant\.(Collections/Update|Points/(Create|Delete)VectorName)$ {
+        location ~ ^/qdrant\.(Collections/(Update|Delete)|Points/(Create|Delete)VectorName)$ {
             {{- include "qdrant.proxy.checkCall" . | nindent 12 }}
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc;
         }

@@ -23,7 +23,7 @@ var flagGroups = map[string][]string{
 
 // chartFlags tell a command how the release is set up. Only the chart has a reason to set them.
 var chartFlags = []string{
-	"alt-api-key-file", "authority-secret", "autoscaled", "backup-object", "control-port", "default-write-consistency",
+	"alt-api-key-file", "authority-secret", "autoscaled", "backup-object", "control-port", "default-replication", "default-write-consistency",
 	"delete-claims", "drop-surplus", "grow", "lease", "lost-node-after", "memory", "min-replication-factor", "partial-exit-code",
 	"pod", "quotas", "read-nodes", "replace-lost-volumes", "replicas-limit", "resize-restart-after", "schedule",
 	"search-replicas-above", "search-replicas-except", "search-replicas-memory", "snapshots-size", "spare-replicas-except",

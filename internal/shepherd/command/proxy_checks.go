@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
@@ -34,6 +36,14 @@ func (o *proxyChecksOptions) run(ctx context.Context, s *session, _ []string) er
 	o.config.Snapshots = o.config.Servers
 	if o.first != "" {
 		o.config.Snapshots = append(of(o.first), o.config.Servers...)
+	}
+	o.config.Peers = func(cluster clusterapi.Cluster) (all []proxychecks.Addresses) {
+		for _, peer := range cluster.Peers {
+			if uri, err := url.Parse(peer.URI); err == nil {
+				all = append(all, of(uri.Hostname())...)
+			}
+		}
+		return all
 	}
 	o.config.Log = s.log
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", o.listen)

@@ -15,15 +15,16 @@ import (
 type statusOptions struct {
 	observeFlags
 	outputFlags
-	snapshotObject     string
-	defaultConsistency int
+	snapshotObject string
+	defaults       decide.Factors
 }
 
 func (o *statusOptions) addFlags(f *flags) {
 	f.include(&o.observeFlags, &o.outputFlags)
 	o.addLease(f)
 	f.volumeSnapshotObject(&o.snapshotObject)
-	f.IntVar(&o.defaultConsistency, "default-write-consistency", 1, "write consistency factor that the servers give new collections")
+	f.IntVar(&o.defaults.Replication, "default-replication", 1, "replication factor that the servers give new collections")
+	f.IntVar(&o.defaults.WriteConsistency, "default-write-consistency", 1, "write consistency factor that the servers give new collections")
 }
 
 func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -38,7 +39,8 @@ func (o *statusOptions) run(ctx context.Context, s *session, _ []string) error {
 	decision, at := decide.Published(seen.snapshot, seen.state, seen.settings)
 	status := statusscreen.MakeStatus(seen.names.StatefulSet, permit, seen.snapshot, seen.state, decision)
 	status.DecidedAt = at
-	status.Notes = append(status.Notes, decide.WritesNeedingOnePeer(seen.state, o.defaultConsistency)...)
+	status.Notes = append(status.Notes, decide.UnfinishedRestoreNotes(seen.state)...)
+	status.Notes = append(status.Notes, decide.BelowTheDefaults(seen.state, o.defaults)...)
 	status.Notes = append(status.Notes, addedIndexNotes(ctx, seen)...)
 	status.VolumeSnapshots = o.volumeSnapshotStatus(ctx, s, seen.client)
 	return o.show(s, status)

@@ -59,6 +59,8 @@ const (
 	NoRoomForSpare         = "NoRoomForSpare"
 	SparesOutgrown         = "SparesOutgrown"
 	WritesNeedAllReplicas  = "WritesNeedAllReplicas"
+	FewReplicas            = "FewReplicas"
+	RestoreUnfinished      = "RestoreUnfinished"
 	AddedIndex             = "AddedIndex"
 	WritesNeedOnePeer      = "WritesNeedOnePeer"
 	ShardKeyNotPromoted    = "ShardKeyNotPromoted"

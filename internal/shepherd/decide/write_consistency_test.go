@@ -30,7 +30,7 @@ func TestWritesNeedingOnePeer(t *testing.T) {
 			t.Parallel()
 			shards := []topology.Shard{{Replicas: make([]topology.Replica, c.replicas)}}
 			state := topology.ClusterState{Collections: []topology.Collection{{Name: c.collection, WriteConsistencyFactor: c.factor, Shards: shards}}}
-			notes := WritesNeedingOnePeer(state, c.defaultFactor)
+			notes := BelowTheDefaults(state, Factors{WriteConsistency: c.defaultFactor})
 			if !c.noted {
 				assert.Empty(t, notes)
 				return
@@ -40,4 +40,14 @@ func TestWritesNeedingOnePeer(t *testing.T) {
 			assert.False(t, notes[0].Warning)
 		})
 	}
+}
+
+func TestACollectionWithFewerReplicasGetsTheCommand(t *testing.T) {
+	t.Parallel()
+	state := topology.ClusterState{Collections: []topology.Collection{
+		{Name: "it's new", ReplicationFactor: 1}, {Name: "tenants", ReplicationFactor: 1, Keyed: true}, {Name: "whole", ReplicationFactor: 2},
+	}}
+	notes := BelowTheDefaults(state, Factors{Replication: 2, WriteConsistency: 1})
+	require.Len(t, notes, 1)
+	assert.Contains(t, notes[0].Text, `those of it's new: raise the factors with qcurl /collections/it%27s%20new -X PATCH --json '{"params": {"replication_factor": 2,`)
 }

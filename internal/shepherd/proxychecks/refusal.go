@@ -3,8 +3,11 @@ package proxychecks
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
+	"strconv"
+	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
@@ -47,11 +50,13 @@ func (r refusal) write(w http.ResponseWriter, to *http.Request) {
 	}
 	// Strings always encode.
 	body, _ := json.Marshal(map[string]any{"status": map[string]string{"error": r.message}, "time": 0})
-	// nginx reads no body of the answer to an auth_request, and its headers must fit into 4 KiB.
-	if to.Method == http.MethodGet && len(body) < 3000 {
-		w.Header().Set("X-Refusal", string(body))
-	}
 	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	// nginx may still be sending a snapshot. It stops at the answer, but would miss that if the connection were reset.
+	control := http.NewResponseController(w)
+	_ = errors.Join(control.EnableFullDuplex(), control.SetReadDeadline(time.Now().Add(bodyTimeout)))
 	w.WriteHeader(r.status)
 	_, _ = w.Write(body) // the caller may have gone
+	_ = control.Flush()
+	_, _ = io.Copy(io.Discard, to.Body)
 }

@@ -15,15 +15,21 @@ import (
 func TestWhichCheckARequestOfRESTNeeds(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]request{
-		"PATCH /collections/c":                {change, "c"},
-		"PATCH //collections//a%2Fb/?a=7":     {change, "a/b"},
-		"PUT /collections/c/vectors/v":        {change, "c"},
-		"DELETE /collections/c/vectors/v":     {change, "c"},
-		"POST /collections/c/snapshots":       {snapshot, "c"},
-		"GET /collections/c/snapshots/upload": {recovery, "c"},
+		"PATCH /collections/c":                                                    {update, "c", false},
+		"PATCH //%63ollections//a%2Fb/?a=7":                                       {update, "a/b", false},
+		"DELETE /collections/c/":                                                  {deletion, "c", false},
+		"PUT /collections/c/vectors/recover":                                      {vectorName, "c", false},
+		"DELETE /collections/c/vectors/v":                                         {vectorName, "c", false},
+		"POST /collections/c/snapshots":                                           {snapshot, "c", false},
+		"POST /collections/c/snapshots/upload":                                    {recovery, "c", true},
+		"POST /collections/c/snapshots/%75pload/?priority=snapshot&wait=true":     {recovery, "c", true},
+		"POST /collections/c/snapshots/upload?priority=replica":                   {recovery, "c", false},
+		"POST /collections/c/snapshots/upload?wait=false":                         {recovery, "c", false},
+		`PUT /collections/c/snapshots/recover?priority=replica {"priority":null}`: {recovery, "c", true},
+		`PUT /collections/c/snapshots/recover {"priority":"no_sync"}`:             {recovery, "c", false},
 	} {
-		words := strings.Fields(text)
-		got, err := parse(httptest.NewRequest(words[0], words[1], nil), nil)
+		words := append(strings.Fields(text), "")
+		got, err := parse(httptest.NewRequest(words[0], words[1], nil), []byte(words[2]))
 		require.NoError(t, err, text)
 		assert.Equal(t, want, got, text)
 	}
@@ -43,14 +49,15 @@ func TestWhichCheckACallOfGRPCNeeds(t *testing.T) {
 		message proto.Message
 		want    kind
 	}{
-		"Collections/Update":      {&qdrant.UpdateCollection{CollectionName: "c", Params: &qdrant.CollectionParamsDiff{}}, change},
-		"Points/CreateVectorName": {&qdrant.CreateVectorNameRequest{CollectionName: "c"}, change},
-		"Points/DeleteVectorName": {&qdrant.DeleteVectorNameRequest{CollectionName: "c"}, change},
+		"Collections/Update":      {&qdrant.UpdateCollection{CollectionName: "c", Params: &qdrant.CollectionParamsDiff{}}, update},
+		"Collections/Delete":      {&qdrant.DeleteCollection{CollectionName: "c"}, deletion},
+		"Points/CreateVectorName": {&qdrant.CreateVectorNameRequest{CollectionName: "c"}, vectorName},
+		"Points/DeleteVectorName": {&qdrant.DeleteVectorNameRequest{CollectionName: "c"}, vectorName},
 		"Snapshots/Create":        {&qdrant.CreateSnapshotRequest{CollectionName: "c"}, snapshot},
 	} {
 		got, err := parse(httptest.NewRequest("POST", "/qdrant."+method, nil), frame(t, c.message))
 		require.NoError(t, err, method)
-		assert.Equal(t, request{c.want, "c"}, got, method)
+		assert.Equal(t, request{c.want, "c", false}, got, method)
 	}
 }
 

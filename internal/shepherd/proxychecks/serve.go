@@ -1,10 +1,11 @@
 // Package proxychecks runs beside the proxy's nginx, and looks at the cluster before the few requests that Qdrant would answer
-// with success and wrong data: a snapshot that lacks shards, and a snapshot that is recovered over a collection. The changes of
-// collections pass through it too. It has no API key, and asks the servers with the credentials of the caller.
+// with success and wrong data: a snapshot that lacks shards, and a snapshot that is recovered over a collection. It holds the
+// answer to a recovery, and to the update or delete of a collection, until all servers agree with it. It has no API key, and asks the servers with the credentials of the caller.
 package proxychecks
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type Options struct {
 	// Servers lead to any ready server, and Snapshots to the one that nginx asks for snapshots. The first of a list that accepts
 	// a connection gets the request.
 	Servers, Snapshots []Addresses
+	// Peers returns the addresses of the single servers of a cluster.
+	Peers func(clusterapi.Cluster) []Addresses
 	// CAFile verifies the servers, whose certificate must have ServerName. Without it, connections are not encrypted.
 	CAFile, ServerName string
 	Log                *slog.Logger
@@ -78,36 +81,64 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	answer.write(w, r)
 }
 
-func (h *handler) serve(w http.ResponseWriter, r *http.Request) error {
-	body, err := readBody(w, r)
-	if err != nil {
-		return err
+func (h *handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
+	var body []byte
+	if !isUpload(r) {
+		if body, err = readBody(w, r); err != nil {
+			return err
+		}
+		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
 	}
 	asked, err := parse(r, body)
 	if err != nil {
 		return refusal{http.StatusBadRequest, "the proxy cannot read the request: " + err.Error()}
 	}
-	ctx, c := r.Context(), caller{h.Options, credentials(r.Header)}
-	if asked.kind == recovery {
-		// nginx only asks, and sends the snapshot itself.
-		return c.requireAbsent(ctx, asked.collection)
-	}
-	if asked.kind == change {
-		if err := c.requireSafePeers(ctx); err != nil {
-			return err
-		}
-	}
-	var to *connection
-	if asked.kind == snapshot {
-		to, err = c.connectToAllShards(ctx, asked.collection, isGRPC(r))
-	} else {
-		to, err = c.connect(ctx, c.Servers, isGRPC(r), connectTimeout)
-	}
+	c := caller{h.Options, credentials(r.Header)}
+	to, err := c.check(r.Context(), asked, isGRPC(r))
 	if err != nil {
 		return err
 	}
 	defer to.close()
-	return forward(w, r, body, to)
+	return forward(w, r, to, func(answer *http.Response) error { return c.hold(r.Context(), asked, to, answer) })
+}
+
+// check returns the connection on which a request may be sent.
+func (c caller) check(ctx context.Context, asked request, grpc bool) (*connection, error) {
+	switch asked.kind {
+	case snapshot:
+		return c.connectToAllShards(ctx, asked.collection, grpc)
+	case recovery:
+		return c.connectToReceiver(ctx, asked.collection)
+	case update, vectorName:
+		if err := c.requireSafePeers(ctx); err != nil {
+			return nil, err
+		}
+	case deletion:
+	}
+	return c.connect(ctx, c.Servers, grpc, connectTimeout)
+}
+
+// hold delays a server's success until the next request finds it true.
+func (c caller) hold(ctx context.Context, asked request, to *connection, answer *http.Response) error {
+	if answer.StatusCode != http.StatusOK || cmp.Or(answer.Header.Get("Grpc-Status"), "0") != "0" {
+		return nil
+	}
+	if asked.kind == update || asked.kind == deletion {
+		// The change is made, whatever the others do.
+		if err := c.awaitApplied(ctx); err != nil {
+			c.Log.Info("answering before all servers have applied a change", "collection", asked.collection, "error", err)
+		}
+	}
+	if !asked.replaces {
+		return nil
+	}
+	// The connection takes the next request only after this answer.
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxBody))
+	if err != nil {
+		return err
+	}
+	answer.Body = io.NopCloser(bytes.NewReader(text))
+	return c.awaitRecovered(ctx, to, asked.collection)
 }
 
 // requireSafePeers refuses a change during the upgrade from Qdrant 1.19.0, in which the proxy is replaced before the servers.
@@ -141,17 +172,19 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 }
 
 // forward sends a request as nginx would have, unless its caller has gone.
-func forward(w http.ResponseWriter, r *http.Request, body []byte, to *connection) (failure error) {
-	r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
+func forward(w http.ResponseWriter, r *http.Request, to *connection, hold func(*http.Response) error) (failure error) {
 	proxy := httputil.ReverseProxy{
-		Transport: to,
+		Transport: to, ModifyResponse: hold,
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.URL.RawQuery = to.scheme, to.address, r.URL.RawQuery
 			p.Out.Header["X-Forwarded-For"] = r.Header["X-Forwarded-For"]
 			p.Out.Header["X-Forwarded-Proto"] = r.Header["X-Forwarded-Proto"]
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
-			failure = refusal{http.StatusBadGateway, "the server has not answered, and may have applied the request: " + err.Error()}
+			failure = err
+			if _, is := errors.AsType[refusal](err); !is {
+				failure = refusal{http.StatusBadGateway, "the server has not answered, and may have applied the request: " + err.Error()}
+			}
 		},
 	}
 	if err := r.Context().Err(); err != nil {

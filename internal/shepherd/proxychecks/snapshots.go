@@ -12,22 +12,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
-// requireAbsent refuses the recovery of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
-// other replicas only what their clocks lack. Any write advances those, also one that leaves no point, such as a payload index.
-func (c caller) requireAbsent(ctx context.Context, collection string) error {
-	to, err := c.connect(ctx, c.Snapshots, false, snapshotConnectTimeout)
-	if err != nil {
-		return err
-	}
-	defer to.close()
-	exists, err := to.rest().CollectionExists(ctx, collection)
-	if exists {
-		return refusal{http.StatusConflict, fmt.Sprintf("collection %s exists, and nothing was changed, because a snapshot over it can reach only "+
-			"one replica: recover it under another name, or stop the writers and delete the collection first", collection)}
-	}
-	return refusedKey(err)
-}
-
 // shards counts those of a collection, and those of which a server has an Active replica.
 type shards struct{ all, active int }
 

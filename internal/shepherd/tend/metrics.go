@@ -16,7 +16,7 @@ import (
 // metrics has facts that Qdrant does not export, and the work of tend.
 type metrics struct {
 	peers, replicas, missing, transferAge, blocked, silent, forced *prometheus.GaugeVec
-	fenced, lone, unavailable, unrecovered                         *prometheus.GaugeVec
+	fenced, lone, unavailable, unrecovered, restores               *prometheus.GaugeVec
 	withoutPod, transfers, observed, paused, unsupported, minimum  prometheus.Gauge
 	moves, drains, rebalances, failures                            *prometheus.CounterVec
 	points, bytes, eventsLost                                      prometheus.Counter
@@ -55,6 +55,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		forced:      gauges("last_forced_stop_timestamp_seconds", "Time of the last stop of a pod that did not wait until it was safe, by reason.", "pod", "reason"),
 		fenced:      gauges("last_fenced_timestamp_seconds", "Last time at which the server of a pod is known to have been fenced.", "pod", "reason"),
 		lone:        gauges("lone_write_spans", "Spans of time in which a pod may have lost acknowledged writes, and that nobody has cleared.", "pod"),
+		restores:    gauges("unfinished_restore", "1 while an empty replica of a collection serves beside one with points.", "collection"),
 		paused:      gauge("paused", "1 while the StatefulSet is annotated as paused."),
 		unsupported: gauge("unsupported_server", "1 while a peer runs a server that is too old; shepherd changes nothing then."),
 		failures:    counters("observation_errors_total", "Observations in which a pod's server, or Kubernetes, did not answer.", "target"),
@@ -63,7 +64,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	}
 	for _, c := range []prometheus.Collector{
 		m.peers, m.replicas, m.missing, m.unavailable, m.unrecovered, m.withoutPod, m.transfers, m.transferAge, m.observed, m.moves, m.points, m.bytes, m.drains,
-		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.lone, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
+		m.rebalances, m.blocked, m.silent, m.forced, m.fenced, m.lone, m.restores, m.paused, m.unsupported, m.failures, m.minimum, m.eventsLost,
 	} {
 		if err := r.Register(c); err != nil {
 			return nil, err
@@ -186,6 +187,10 @@ func (m *metrics) showShards(p topology.ClusterState, joined int, seen map[trans
 		m.unrecovered.WithLabelValues(c.Name).Set(float64(p.Unrecovered(c)))
 	}
 	m.transfers.Set(float64(transfers))
+	m.restores.Reset()
+	for _, name := range decide.UnfinishedRestores(p) {
+		m.restores.WithLabelValues(name).Set(1)
+	}
 }
 
 func (m *metrics) move(move plan.Move, result string) {

@@ -115,6 +115,8 @@ type Shard struct {
 	Transfers []clusterapi.Transfer
 	// Agreed is true if all answering peers that have joined report the same replicas, states and transfers.
 	Agreed bool
+	// Unlisted is true if a peer without a replica has points of the shard, which the upload of a snapshot has left there.
+	Unlisted bool
 }
 
 // Replica is a copy of a shard.

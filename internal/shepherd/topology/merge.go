@@ -71,6 +71,7 @@ type mergedShard struct {
 	replicas  []mergedReplica
 	transfers []mergedTransfer
 	differ    bool
+	unlisted  bool
 }
 
 type mergedReplica struct {
@@ -187,6 +188,9 @@ func (c *mergedCollection) add(by clusterapi.PeerID, said *clusterapi.Collection
 	for i := range said.Replicas {
 		c.shard(said.Replicas[i].Shard).addReplica(&said.Replicas[i])
 	}
+	for _, id := range said.Unlisted {
+		c.shard(id).unlisted = true
+	}
 	for i := range said.Transfers {
 		c.shard(said.Transfers[i].Shard).addTransfer(said.Transfers[i])
 	}
@@ -277,7 +281,7 @@ func (c *mergedCollection) merge(reporters []reporter) (Collection, []string) {
 }
 
 func (s *mergedShard) merge(id clusterapi.ShardID, reports int) Shard {
-	merged := Shard{ID: id, Key: s.key, Agreed: !s.differ}
+	merged := Shard{ID: id, Key: s.key, Agreed: !s.differ, Unlisted: s.unlisted}
 	for _, r := range s.replicas {
 		state := r.worst
 		if r.reports < reports {

@@ -454,6 +454,10 @@ var alertCases = map[string]struct {
 				tend("shepherd_transfer_age_seconds", `, collection="docs", shard="5", from="1", to="2"`, "_x45 0+60x45"),
 		},
 	},
+	"ShepherdRestoreUnfinished": {
+		fires:  []string{tend("shepherd_unfinished_restore", `, collection="words"`, "_x20 1x69")},
+		silent: []string{tend("shepherd_unfinished_restore", `, collection="words"`, "_x20 1x2 stale")},
+	},
 	"ShepherdReplicasDiffer": {
 		fires:  []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x69")},
 		silent: []string{tend("shepherd_differing_points", `, collection="words", shard="0"`, "_x20 20x2 stale")},

@@ -35,16 +35,12 @@ The checks of the proxy: shepherd looks at the cluster before the requests that 
   {{- end }}
 {{- end }}
 
-{{/* For a location of REST: sends a request to the internal location that $route names. */}}
-{{- define "qdrant.proxy.route" -}}
-if ($route) {
-    rewrite ^ $route last;
-}
-{{- end }}
-
-{{/* For a location of gRPC. */}}
+{{/* For a location of gRPC. An error_page removes all that it would inherit. */}}
 {{- define "qdrant.proxy.checkCall" -}}
 if ($http_x_skip_checks != true) {
+    error_page 429 =200 /status/8;
+    error_page 408 504 =200 /status/4;
+    error_page 500 502 503 =200 /status/unchecked;
     grpc_pass grpc://checks;
 }
 {{- end }}

@@ -103,7 +103,8 @@ spellings of a name, use the one that ends in _kb: the other one and the server'
 field, and the process exits.
 
 For cold and cached, the older on_disk says the same. A default in the newer `memory` would
-win over the on_disk of a client's request, which nearly all clients still send.
+win over the on_disk of a client's request, which nearly all clients still send. Cached vectors are the server's default. If
+that were spelled out, the server would refuse each snapshot of a collection that leaves it unset.
 */}}
 {{- define "qdrant.config.declared" -}}
 {{- $v := .Values -}}
@@ -194,7 +195,7 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "storage.collection.write_consistency_factor" (include "qdrant.derivesTwoAcknowledgements" . | empty | ternary $v.collection.writeConsistencyFactor 2))
   (list "storage.collection.shard_number" $v.collection.shardNumber)
   (list "storage.collection.shard_number_per_node" ($v.collection.shardNumberPerNode | default (empty $shardsAreSet | ternary 1 nil)))
-  (list "storage.collection.vectors.on_disk" (kindIs "invalid" $v.collection.vectorsMemory | ternary nil (eq (toString $v.collection.vectorsMemory) "cold")))
+  (list "storage.collection.vectors.on_disk" (eq (toString $v.collection.vectorsMemory) "cold" | ternary true nil))
   (list "storage.collection.quantization" ($quantization | default nil))
 -}}
 {{- range $key, $value := $v.strictMode -}}

@@ -55,6 +55,7 @@ spec:
             - {name: SHEPHERD_MIN_REPLICATION_FACTOR, value: {{ int . | quote }}}
             {{- end }}
             {{- if gt (include "qdrant.writeConsistencyFactor" . | int) 1 }}
+            - {name: SHEPHERD_DEFAULT_REPLICATION, value: {{ include "qdrant.replicationFactor" . | quote }}}
             - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: {{ include "qdrant.writeConsistencyFactor" . | quote }}}
             {{- end }}
             {{- with .Values.collection.writeConsistencyFactor }}

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"sync"
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
@@ -22,6 +23,7 @@ func (p *Proxy) startChecks(ctx context.Context, config string, server Addresses
 	}
 	options := proxychecks.Options{
 		Servers: upstream(config, server, spread),
+		Peers:   func(clusterapi.Cluster) []Addresses { return spread },
 		Log:     slog.New(slog.DiscardHandler),
 	}
 	options.Snapshots = append([]Addresses{server}, options.Servers...)

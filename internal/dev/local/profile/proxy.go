@@ -172,5 +172,8 @@ func (p *Proxy) Workers() (workers []procfs.Proc) {
 	return workers
 }
 
+// StopChecks leaves nginx without its sidecar.
+func (p *Proxy) StopChecks() error { return p.stopChecks() }
+
 // Stop ends nginx and the checks.
 func (p *Proxy) Stop() error { return errors.Join(p.process.Stop(time.Minute), p.stopChecks()) }
