@@ -119,7 +119,7 @@ storageClass:
 service:
   sessionAffinity: {enabled: true}
 
-# It keeps an overloaded cluster answering, and refuses incomplete snapshots. Clients of the servers' own Services get neither.
+# For its clients, it keeps an overloaded cluster answering, and refuses incomplete snapshots.
 proxy:
   enabled: true
   spreadSearches: true

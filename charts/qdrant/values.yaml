@@ -171,7 +171,8 @@ collection:
   # @min: 1
   shardNumberPerNode: null
   # -- Where the vectors are while the server runs. `cold` reads them from disk when they are needed, and keeps in
-  # memory what fits. `cached` also reads all of them into memory at the start. null: as the collection specifies.
+  # memory what fits. `cached` also reads all of them into memory at the start, which is the server's default, as is null.
+  # A collection's own setting wins.
   # @type: string|null
   # @enum: cold, cached
   vectorsMemory: null
@@ -1294,7 +1295,7 @@ proxy:
     requests: {cpu: 100m, memory: 64Mi}
     # -- Limits.
     # @type: amounts
-    limits: {memory: 512Mi}
+    limits: {memory: 1Gi}
 
 # -- An Ingress for the REST API.
 ingress:

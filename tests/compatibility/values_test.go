@@ -40,7 +40,10 @@ func TestValuesFiles(t *testing.T) {
 				require.NoError(t, err)
 				below = string(merged)
 			}
-			fresh := chart.Render(t, profile, chart.Below(below))
+			// A stored default cannot be told from a choice.
+			stored, err := yaml.Marshal(helmvalues.Merge(chart.Values(t, "auth: {enforceInternal: false}"), chart.Values(t, below)))
+			require.NoError(t, err)
+			fresh := chart.Render(t, profile, chart.Below(string(stored)))
 
 			files := renderReused(t, record, file, below, profile)
 			var reused appsv1.StatefulSet

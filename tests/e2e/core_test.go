@@ -7,13 +7,21 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
 
-// TestCore installs the production profile once, and tests four subjects on it. Each has a file of its name.
+// TestCore installs the production profile once, and tests four subjects through its proxy. Each has a file of its name.
 func TestCore(t *testing.T) {
 	c := requireCluster(t)
 	const zones, setting = "rebalance: {readNodeZones: true}", "performance: {maxSearchThreads: 2}"
-	d := installShepherd(t, c, zones)
+	requireImages(t, c, images.Nginx, images.Shepherd)
+	d := prepare(t, c)
+	d.shepherd, d.keepsProxy = true, true
+	proxy, grpc := d.exposeProxy(t)
+	d.installThree(t, zones)
+	proxy.awaitProxy(t, 2)
+	d.grpc = grpc
 	d.longestOutage = 18 * time.Second
 	require.NoError(t, c.HideZone(t.Context(), d.namespace, d.Pods(t)[0].Name)) // and its node is asked
 

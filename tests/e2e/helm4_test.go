@@ -53,7 +53,7 @@ func TestHelm4(t *testing.T) {
 		}))
 		d.requireOwners(t, []string{"helm Update"}, "spec", "template")
 	})
-	changed := release.Values{Files: production, YAML: d.values(t, on, "performance: {maxSearchThreads: 2}").YAML, Args: []string{"--server-side=true"}}
+	changed := release.Values{Files: d.values(t).Files, YAML: d.values(t, on, "performance: {maxSearchThreads: 2}").YAML, Args: []string{"--server-side=true"}}
 	step(t, "Helm 4 goes over to server-side apply, with another setting", func() {
 		require.Equal(t, []int32{3}, d.replicasDuring(t, func() {
 			four.Upgrade(t, release.Chart, changed)

@@ -47,6 +47,8 @@ type deployment struct {
 	keys map[string]string
 	// shepherd says whether its values turn shepherd and the guard on, as production's do.
 	shepherd bool
+	// keepsProxy leaves the proxy as production's values have it.
+	keepsProxy bool
 	// longestOutage bounds the outage of a ledger's writes, and that of its searches, in each scene. 0 is no bound.
 	longestOutage time.Duration
 	// grpc are addresses of this machine's that lead to any ready pod.
@@ -120,7 +122,11 @@ func (d *deployment) values(t *testing.T, own ...string) release.Values {
 	if !d.shepherd {
 		base = append(base, withoutShepherd)
 	}
-	return release.Values{Files: production, YAML: append(base, own...)}
+	files := production
+	if !d.keepsProxy {
+		files = append(slices.Clone(files), "tests/e2e/testdata/without-proxy.yaml")
+	}
+	return release.Values{Files: files, YAML: append(base, own...)}
 }
 
 // clients are the values that let this machine in, whose connections come from the nodes' addresses.

@@ -66,6 +66,8 @@ func TestPreviousProductionProfile(t *testing.T) {
 	d.createWithDefaults(t, "ledger", 2, 1)
 	x := d.beginLedgerIn(t, ledger.Config{Collection: "ledger"}, 2)
 
+	requireImages(t, d.cluster, images.Nginx)
+	d.keepsProxy = true // the ledger stays with the servers
 	d.roll(t)
 	x.requireNothingLost(t, 3)
 

@@ -178,7 +178,7 @@ func installRegions(t *testing.T, c *cluster.Cluster) *regions {
 	both, peers := []*deployment{r.primary, r.standby}, []int{3, 1}
 	for i, own := range []string{"standby: {role: primary}", "{replicas: 1, collection: {replicationFactor: 1}}"} {
 		d := both[i]
-		d.shepherd = true
+		d.shepherd, d.keepsProxy = true, true
 		_, d.grpc = d.exposeProxy(t)
 		d.Install(t, release.Chart, d.values(t, string(file), smallLogs, appToken, own, "proxy: {replicas: 1, workers: 1}",
 			fmt.Sprintf("standby: {source: 'https://q-qdrant-proxy.%s.svc.cluster.local:6333'}", both[1-i].namespace)))

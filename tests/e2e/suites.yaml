@@ -13,7 +13,7 @@ suites:
     subject: high availability, the PodDisruptionBudget, the HorizontalPodAutoscaler and the vector workload
     minutes: 8
     tests: [TestCore]
-    needs: [metrics-server]
+    needs: [metrics-server, nginx]
     uses:
       - "q-qdrant: get apps/statefulsets"
       - "q-qdrant: get coordination.k8s.io/leases"

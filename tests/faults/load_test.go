@@ -26,6 +26,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/stat"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
@@ -202,4 +203,23 @@ func (c *caller) failsAfter(end time.Time) (longest time.Duration) {
 		longest = max(longest, made.due.Sub(end))
 	}
 	return longest
+}
+
+// describe says how the calls of some time have ended.
+func (c *caller) describe(from, to time.Time) string {
+	var refused, late, failed int
+	times := []time.Duration{0}
+	for _, made := range c.those(func(made call) bool { return made.due.After(from) && made.due.Before(to) }) {
+		switch took := made.ended.Sub(made.due); {
+		case made.answered:
+			times = append(times, took)
+		case made.refused:
+			refused++
+		case took >= c.patience:
+			late++
+		default:
+			failed++
+		}
+	}
+	return fmt.Sprintf("%d answered with a p95 of %.0f ms, %d refused, %d late, %d failed", len(times)-1, stat.LatencyOf(times).P95, refused, late, failed)
 }

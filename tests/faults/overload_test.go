@@ -77,6 +77,7 @@ func (r *release) createForLoad() {
 }
 
 func (o overload) run(t testing.TB) (result overloaded) {
+	o.values += "\nconfig: {service: {jwt_rbac: true}}"
 	r := startRelease(t, o.setup)
 	r.createForLoad()
 	var hosts []string
@@ -130,6 +131,7 @@ func (o overload) run(t testing.TB) (result overloaded) {
 	}
 	result.changed = r.wrongPoints(burst, ofOtherKind, ofOtherKey)
 	t.Logf("%+v", result)
+	t.Logf("the burst: %s; the other kind: %s; the other key: %s", burst.describe(half, ended), ofOtherKind.describe(half, ended), ofOtherKey.describe(half, ended))
 	return result
 }
 

@@ -90,7 +90,7 @@ func TestAThousandCallsAtOnce(t *testing.T) {
 	}
 	t.Logf("the workers took up to %d MiB", peak>>20)
 	limit := i.objects.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.Containers[0].Resources.Limits.Memory()
-	assert.Less(t, 2*float64(peak), limit.AsApproximateFloat64(), "the proxy admits twice as many calls")
+	assert.Less(t, 3*float64(peak), limit.AsApproximateFloat64(), "the proxy admits three times as many calls with one key")
 }
 
 // silentServer accepts no connection, so a TLS handshake with it hangs as one with a lost node does.
@@ -104,12 +104,12 @@ func silentServer(t *testing.T) profile.Addresses {
 
 func TestAFloodIsRefused(t *testing.T) {
 	slowtest.Skip(t)
-	i := install(t, "")
+	i := install(t, "proxy: {limits: {connections: 2000}}")
 	for range 2100 { // each waits for its body
 		connection, err := (&tls.Dialer{Config: i.trust}).DialContext(t.Context(), "tcp", i.REST)
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = connection.Close() })
-		_, err = fmt.Fprintf(connection, "PUT /collections/c/points HTTP/1.1\r\nHost: localhost\r\nApi-Key: %s\r\n"+
+		_, err = fmt.Fprintf(connection, "PUT /collections/c/index HTTP/1.1\r\nHost: localhost\r\nApi-Key: %s\r\n"+
 			"Content-Type: application/json\r\nContent-Length: 9\r\n\r\n{", profile.APIKey)
 		require.NoError(t, err)
 	}

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -20,7 +23,9 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
 const (
@@ -184,4 +189,48 @@ func TestAWrongKeyCannotKeepItsPlace(t *testing.T) {
 	})
 	assert.NotRegexp(t, `"seconds":[1-9]\d`, n.accessLog(t))
 	assert.False(t, n.refuses(t, aWrite, key))
+}
+
+// TestTheGoClientAndVectorLoadWaitForAPlace frees the only place after each of them has been refused.
+func TestTheGoClientAndVectorLoadWaitForAPlace(t *testing.T) {
+	slowtest.Skip(t)
+	directory := t.TempDir()
+	require.NoError(t, exec.CommandContext(t.Context(), "go", "build", "-o", directory, "../../client/cmd/vector").Run())
+	const rows = 20_000
+	var file strings.Builder
+	for id := range rows {
+		fmt.Fprintf(&file, `{"id": %d, "vector": [%s1]}`+"\n", id, strings.Repeat("0.5, ", 63))
+	}
+	require.NoError(t, os.WriteFile(directory+"/rows.jsonl", []byte(file.String()), 0o600))
+	n := start(t, serve(t), "limits: {writes: 1}", withKeys)
+	db, err := vector.Connect(t.Context(), vector.Config{Target: n.GRPC, APIKey: key, Retry: vector.Retry{Attempts: 100}, Timeout: patiently.Within})
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, db.Close()) }()
+
+	load := exec.CommandContext(t.Context(), directory+"/vector", "load", directory+"/rows.jsonl", "--collection", "c", "--target", n.GRPC)
+	load.Env = append(os.Environ(), "QDRANT_API_KEY="+key)
+	for _, write := range []func(){
+		func() {
+			said, err := load.CombinedOutput()
+			assert.NoError(t, err, "%s", said)
+		},
+		func() {
+			_, err := db.Raw().Delete(t.Context(), &qdrant.DeletePoints{CollectionName: "c", Points: qdrant.NewPointsSelector(qdrant.NewIDNum(0)), Wait: new(true)})
+			assert.NoError(t, err)
+		},
+	} {
+		held := n.fill(t, aWrite, key)
+		refusals := func() int { return strings.Count(n.accessLog(t), `"grpc_status":"8"`) }
+		before := refusals()
+		var writing sync.WaitGroup
+		writing.Go(write)
+		patiently.EventuallyTrue(t, "refused calls", func() bool { return refusals() > before+2 })
+		for _, connection := range held {
+			require.NoError(t, connection.Close())
+		}
+		writing.Wait()
+	}
+	count, err := db.Raw().Count(t.Context(), &qdrant.CountPoints{CollectionName: "c", Exact: new(true)})
+	require.NoError(t, err)
+	assert.EqualValues(t, rows-1, count)
 }

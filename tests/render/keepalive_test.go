@@ -42,11 +42,10 @@ func TestKeepalivesBetweenPeers(t *testing.T) {
 	}
 }
 
-func TestOnlyTheServersGetSysctls(t *testing.T) {
+func TestOnlyTheServersAndTheProxyGetSysctls(t *testing.T) {
 	t.Parallel()
 	objects := chart.Render(t, `shepherd: {image: {repository: r}}`, chart.DefaultInstallation())
 	assert.NotEmpty(t, objects.StatefulSet(t, chart.Fullname).Spec.Template.Spec.SecurityContext.Sysctls)
-	for _, name := range []string{"q-shepherd", chart.Fullname + "-proxy"} {
-		assert.Empty(t, objects.Deployment(t, name).Spec.Template.Spec.SecurityContext.Sysctls, name)
-	}
+	assert.Len(t, objects.Deployment(t, chart.Fullname+"-proxy").Spec.Template.Spec.SecurityContext.Sysctls, 3)
+	assert.Empty(t, objects.Deployment(t, "q-shepherd").Spec.Template.Spec.SecurityContext.Sysctls)
 }

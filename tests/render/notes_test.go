@@ -118,6 +118,7 @@ func TestNotesNameValuesThatExist(t *testing.T) {
 func TestNotesSayNothingWhenNothingIsOff(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, `tls: {mode: strict, existingSecret: s}
+proxy: {tls: {shareServerCertificate: true}}
 volumeSnapshots: {enabled: true}
 backup: {enabled: true, store: {bucket: b}, encryption: {enabled: false}, verify: {enabled: true, namespace: drill}}`, chart.Scenario("values-prod.yaml"))
 	require.NotEmpty(t, o.Notes)

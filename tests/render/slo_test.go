@@ -20,8 +20,10 @@ func TestTheProbeTakesTheWayOfTheClients(t *testing.T) {
 	t.Parallel()
 	const tls = "\ntls: {mode: strict, issuer: shepherd}"
 	for values, want := range map[string]string{
-		"proxy: {enabled: true}":                   "http://q-qdrant",
-		"proxy: {enabled: true, only: true}" + tls: "http://q-qdrant-proxy",
+		"":                             "http://q-qdrant",
+		"proxy: {enabled: true}":       "http://q-qdrant-proxy",
+		"proxy: {enabled: true}" + tls: "https://q-qdrant",
+		"proxy: {enabled: true, only: true}" + tls:                                      "http://q-qdrant-proxy",
 		"proxy: {enabled: true, only: true, tls: {shareServerCertificate: true}}" + tls: "https://q-qdrant-proxy",
 		"proxy: {enabled: true, only: true, tls: {existingSecret: public}}" + tls:       "https://q-qdrant",
 	} {

@@ -156,13 +156,16 @@ http {
         {{- end }}
     }
 {{ if $checked }}
-    # The requests that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
-    map "$http_x_skip_checks $request_method $uri" $checked {
+    # The internal location of a request that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
+    map "$http_x_skip_checks $request_method $uri" $route {
+        {{- if $spread }}
+        "~ (PUT /collections/[^/]+|GET /collections/[^/]+/exists)/?$" /proxy/first-pod;
+        {{- end }}
         "~^true " "";
-        "~ PATCH /collections/" yes;
-        "~ DELETE /collections/[^/]+/?$" yes;
-        "~(?s) (PUT|DELETE) /collections/.+/vectors/." yes;
-        "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" yes;
+        "~ PATCH /collections/" /proxy/checked;
+        "~ DELETE /collections/[^/]+/?$" /proxy/checked;
+        "~(?s) (PUT|DELETE) /collections/.+/vectors/." /proxy/checked;
+        "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" /proxy/checked;
     }
     upstream checks {
         server 127.0.0.1:6341 max_fails=0;
@@ -275,8 +278,8 @@ http {
         }
         {{- end }}
         {{- if $checked }}
-        if ($checked) {
-            rewrite ^ /proxy/checked last;
+        if ($route) {
+            rewrite ^ $route last;
         }
         {{- end }}
 
@@ -327,6 +330,13 @@ http {
             proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }};
         }
         {{- if $checked }}
+        {{- if $spread }}
+        # Shepherd sends a delete there too. A server that lags for seconds would still say that the collection exists.
+        location = /proxy/first-pod {
+            internal;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest-snapshots$request_uri;
+        }
+        {{- end }}
         # Shepherd passes these on itself, and limits their size. A snapshot takes its time.
         location = /proxy/checked {
             internal;
@@ -411,6 +421,11 @@ http {
         }
         {{- end }}
         {{- if $checked }}
+        {{- if $spread }}
+        location ~ ^/qdrant\.Collections/(Create|CollectionExists)$ {
+            grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-snapshots;
+        }
+        {{- end }}
         location = /status/unchecked {
             internal;
             default_type application/grpc;

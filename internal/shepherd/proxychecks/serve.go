@@ -114,6 +114,8 @@ func (c caller) check(ctx context.Context, asked request, grpc bool) (*connectio
 			return nil, err
 		}
 	case deletion:
+		// nginx asks the same server whether a collection exists.
+		return c.connect(ctx, c.Snapshots, grpc, connectTimeout)
 	}
 	return c.connect(ctx, c.Servers, grpc, connectTimeout)
 }

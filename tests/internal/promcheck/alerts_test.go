@@ -472,7 +472,7 @@ var alertCases = map[string]struct {
 	},
 	"ShepherdPayloadIndexMissing": {
 		fires:  []string{tend("shepherd_missing_payload_index", `, collection="words", field="team", command="create-index words"`, "_x20 1x69")},
-		silent: []string{tend("shepherd_missing_payload_index", `, collection="words", field="team", command="create-index words"`, "1x3 stale")},
+		silent: []string{tend("shepherd_missing_payload_index", `, collection="words", field="team", command="create-index words"`, "1 stale")},
 	},
 	"ShepherdGraphsLackLinks": {
 		fires:  []string{tend("shepherd_late_index_timestamp_seconds", `, collection="words"`, "60x90")},

@@ -95,7 +95,7 @@ func TestWhichProfilesKeepTheirVectorsCached(t *testing.T) {
 		value, _ := chart.At(chart.Render(t, values, profiles).Config(t), "storage.collection.vectors.on_disk")
 		return value
 	}
-	assert.Equal(t, false, onDisk("", chart.DefaultInstallation()))
+	assert.Nil(t, onDisk("", chart.DefaultInstallation()), "the server's default")
 	assert.Equal(t, true, onDisk("collection: {vectorsMemory: cold}", chart.DefaultInstallation()))
 	assert.Equal(t, true, onDisk("collection: {vectorsOnDisk: true}", chart.DefaultInstallation()), "an earlier spelling")
 	for _, profile := range []string{"values-prod.yaml", "values-large.yaml", "values-low-memory.yaml"} {

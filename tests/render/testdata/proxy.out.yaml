@@ -93,7 +93,7 @@ metadata:
 data:
   nginx.conf: |
     worker_processes 2;
-    worker_rlimit_nofile 16384; # the soft limit is often 1024, and each call takes two connections
+    worker_rlimit_nofile 9216; # the soft limit is often 1024
     error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
     pid /tmp/nginx.pid;
     
@@ -130,6 +130,49 @@ data:
         # Limits of each pod of the proxy, for each client address and for each key.
         limit_req_zone $binary_remote_addr zone=address:10m rate=2000r/s;
         limit_conn_zone $binary_remote_addr zone=connections:10m;
+        # The key that the server reads: the first api-key, or else the token.
+        map "$http_api_key|$http_authorization" $key {
+            "~^(?<first>[^,|]+)" $first;
+            "~^\|Bearer (?<bearer>[^,]+)" $bearer;
+        }
+        # The requests that read or write points. All others have no such limit.
+        map "$request_method $uri" $work {
+            "~^POST /qdrant\.Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$" searches;
+            "~^POST /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
+            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/.*)?)?)/*$" searches;
+            "~^GET /collections/[^/]+/points/" searches;
+            "~^(PUT|POST) /collections/[^/]+/points(/|$)" writes;
+        }
+        # limit_conn would also skip a key of more than 255 bytes. The end of a token is its signature.
+        map $key $signature {
+            "~^.*(?<end>.{43})$" $end;
+            default $key;
+        }
+        # The servers refuse a request without a key, so it gets none of their places.
+        map $http_api_key$http_authorization $kind {
+            "" "";
+            default $work;
+        }
+        map "$work:$kind" $keyless {
+            "~.:$" all;
+        }
+        limit_conn_zone $keyless zone=keyless:64k;
+        map $kind $all_searches {
+            "~(?<counted>searches)" all;
+        }
+        map $kind $key_searches {
+            searches :$signature;
+        }
+        limit_conn_zone $all_searches zone=all_searches:64k;
+        limit_conn_zone $key_searches zone=key_searches:287k;
+        map $kind $all_writes {
+            "~(?<counted>writes)" all;
+        }
+        map $kind $key_writes {
+            writes :$signature;
+        }
+        limit_conn_zone $all_writes zone=all_writes:64k;
+        limit_conn_zone $key_writes zone=key_writes:318k;
         limit_req_status 429;
         limit_conn_status 429;
         client_header_timeout 10s;
@@ -174,7 +217,7 @@ data:
             server q-qdrant-upstream:6333 max_fails=0;
             server q-qdrant-upstream:6333 max_fails=0;
             server q-qdrant-upstream:6333 max_fails=0;
-            keepalive 32;
+            keepalive 250; # with fewer, a burst pays a TLS handshake for each request
             keepalive_time 5m; # new servers get their share
             keepalive_timeout 4s; # without shepherd, the server closes idle connections after 5 seconds
         }
@@ -182,7 +225,7 @@ data:
             server q-qdrant-upstream:6334 max_fails=0;
             server q-qdrant-upstream:6334 max_fails=0;
             server q-qdrant-upstream:6334 max_fails=0;
-            keepalive 32;
+            keepalive 250;
             keepalive_time 5m;
         }
     
@@ -224,7 +267,12 @@ data:
             add_header X-Permitted-Cross-Domain-Policies "none" always;
             proxy_hide_header X-Permitted-Cross-Domain-Policies;
             limit_req zone=address burst=4000 nodelay;
-            limit_conn connections 2000;
+            limit_conn connections 4000;
+            limit_conn all_searches 157;
+            limit_conn key_searches 125;
+            limit_conn all_writes 313;
+            limit_conn key_writes 250;
+            limit_conn keyless 64;
     
             # Errors of the proxy look like those of the server.
             error_page 403 @403;
@@ -264,6 +312,7 @@ data:
             proxy_set_header X-Forwarded-Proto $scheme;
             proxy_connect_timeout 5s;
             proxy_read_timeout 5m;
+            proxy_socket_keepalive on; # frees the places of the requests that a dead node has
             # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
             proxy_next_upstream_timeout 15s;
             # Nothing is stored here: a client without a key could fill the disk.
@@ -278,6 +327,11 @@ data:
             }
             location = /readiness {
                 proxy_pass http://rest/readyz;
+            }
+            location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+                proxy_ignore_client_abort on; # the server works on
+                lingering_time 1s; # a wrong key with a slow body would keep its place
+                proxy_pass http://rest;
             }
             # Snapshots have any size, and take their time.
             location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
@@ -294,7 +348,12 @@ data:
             client_max_body_size 0; # as the server
             add_header X-Request-Id $id always;
             limit_req zone=address burst=4000 nodelay;
-            limit_conn connections 2000;
+            limit_conn connections 4000;
+            limit_conn all_searches 157;
+            limit_conn key_searches 125;
+            limit_conn all_writes 313;
+            limit_conn key_writes 250;
+            limit_conn keyless 64;
     
             # Errors of the proxy are errors of gRPC, which come with the status 200.
             error_page 404 405 =200 /status/12;
@@ -359,6 +418,7 @@ data:
             grpc_connect_timeout 5s;
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
+            grpc_socket_keepalive on;
             # Snapshots take their time, as on REST.
             location ~ ^/qdrant\.Snapshots/(Create|List|Delete)$ {
                 grpc_read_timeout 1h;
@@ -413,7 +473,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 72301f76d90320e620cd4b10d2f6548d2a450ccbb92c70716350ec19e1df2d67
+        checksum/config: b52b6b38523387913156178f4eef6ebfbb0149bea54cc3bbd259d2e5f2e59d7d
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy
@@ -440,6 +500,13 @@ spec:
         runAsUser: 1000
         seccompProfile:
           type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
+        - name: net.ipv4.tcp_keepalive_time
+          value: "3"
       # Calls that are under way have this long to end.
       terminationGracePeriodSeconds: 120
       containers:
@@ -472,7 +539,7 @@ spec:
                   - sleep 30; kill -QUIT 1; while kill -0 1; do sleep 1; done
           resources:
             limits:
-              memory: 512Mi
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 64Mi

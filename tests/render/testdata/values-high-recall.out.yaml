@@ -42,8 +42,6 @@ data:
       collection:
         replication_factor: 3
         shard_number_per_node: 1
-        vectors:
-          on_disk: false
         write_consistency_factor: 2
       hnsw_index:
         ef_construct: 1024
@@ -463,7 +461,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: ee7e42e7c50178240c6d47e1b914a070fb2790fb2bb1201ef4f74c6143034002
+        checksum/config: 759c5443c07ec753430c93f33ad908867a890f3f9d6de8d27f931d201df8c274
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -120,6 +120,524 @@ data:
   qdrant-test.q-qdrant.qdrant-overview.json: |
     THE CONTENT OF dashboards/qdrant-overview.json
 ---
+# ConfigMap/q-qdrant-proxy
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+data:
+  nginx.conf: |
+    worker_processes 2;
+    worker_rlimit_nofile 17120; # the soft limit is often 1024
+    error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
+    pid /tmp/nginx.pid;
+    
+    events {
+        worker_connections 16096;
+    }
+    
+    http {
+        server_tokens off;
+        default_type application/json;
+        client_body_temp_path /tmp/client;
+        proxy_temp_path /tmp/proxy;
+        fastcgi_temp_path /tmp/fastcgi;
+        uwsgi_temp_path /tmp/uwsgi;
+        scgi_temp_path /tmp/scgi;
+    
+        # The id of a request: the client's, if it is well-formed. The audit log of the server has it too.
+        map $http_x_request_id $id {
+            "~^[A-Za-z0-9][A-Za-z0-9._:/@+=-]{0,127}$" $http_x_request_id;
+            default $request_id;
+        }
+    
+        # No parameters, headers or bodies, which may have keys or payload, and nothing that is not valid in JSON.
+        map $request_uri $path {
+            "~^(?<before>[!->@-~]*)(\?|$)" $before;
+            default "(not ASCII)";
+        }
+        map $http_user_agent $agent {
+            "~^[ -~]*$" $http_user_agent;
+            default "(not ASCII)";
+        }
+        log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
+        log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $overloaded';
+    
+        # Limits of each pod of the proxy, for each client address and for each key.
+        limit_req_zone $binary_remote_addr zone=address:10m rate=2000r/s;
+        limit_conn_zone $binary_remote_addr zone=connections:10m;
+        # The key that the server reads: the first api-key, or else the token.
+        map "$http_api_key|$http_authorization" $key {
+            "~^(?<first>[^,|]+)" $first;
+            "~^\|Bearer (?<bearer>[^,]+)" $bearer;
+        }
+        # The requests that read or write points. All others have no such limit.
+        map "$request_method $uri" $work {
+            "~^POST /qdrant\.Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$" searches;
+            "~^POST /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
+            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/.*)?)?)/*$" searches;
+            "~^GET /collections/[^/]+/points/" searches;
+            "~^(PUT|POST) /collections/[^/]+/points(/|$)" writes;
+        }
+        # limit_conn would also skip a key of more than 255 bytes. The end of a token is its signature.
+        map $key $signature {
+            "~^.*(?<end>.{43})$" $end;
+            default $key;
+        }
+        # The servers refuse a request without a key, so it gets none of their places.
+        map $http_api_key$http_authorization $kind {
+            "" "";
+            default $work;
+        }
+        map "$work:$kind" $keyless {
+            "~.:$" all;
+        }
+        limit_conn_zone $keyless zone=keyless:64k;
+        map $kind $all_searches {
+            "~(?<counted>searches)" all;
+        }
+        map $kind $key_searches {
+            searches :$signature;
+        }
+        limit_conn_zone $all_searches zone=all_searches:64k;
+        limit_conn_zone $key_searches zone=key_searches:506k;
+        map $kind $all_writes {
+            "~(?<counted>writes)" all;
+        }
+        map $kind $key_writes {
+            writes :$signature;
+        }
+        limit_conn_zone $all_writes zone=all_writes:64k;
+        limit_conn_zone $key_writes zone=key_writes:756k;
+        # nginx evaluates a map when a limit needs it, so $counted is empty if the limit of the address has refused the request.
+        map $limit_conn_status $overloaded {
+            REJECTED $counted;
+        }
+        limit_req_status 429;
+        limit_conn_status 429;
+        client_header_timeout 10s;
+        client_max_body_size 32m;
+    
+        # What a browser may do with an answer: nothing, apart from the dashboard.
+        map $uri $policy {
+            "~^/dashboard" "default-src 'self'; connect-src 'self' https://snapshots.qdrant.io; script-src 'self' 'wasm-unsafe-eval'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; font-src 'self' data:; worker-src 'self' blob:; object-src 'none'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+            default "default-src 'none'; frame-ancestors 'none'";
+        }
+    
+        # The files of the dashboard are some megabytes. Browsers may keep them, and ask whether they have changed.
+        map $uri $caching {
+            "~^/dashboard" no-cache;
+            default no-store;
+        }
+    
+        # Requests that concern the servers and not the data, by method and path. Everything is refused that is not known.
+        map "$request_method $uri" $refused {
+            # What the dashboard reads.
+            "~^GET /(cluster|telemetry|issues)$" "";
+            "~^GET /collections/[^/]+/cluster$" "";
+            "~^\w+ /collections/[^/]+/((cluster|debug|truncate_unapplied_wal)(/|$)|shards/(?!delete$))" yes;
+            "~^\w+ /(collections|aliases|dashboard)(/|$)" "";
+            "~^\w+ /(healthz|readyz|livez|health|readiness)?$" "";
+            default yes;
+        }
+    
+        # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
+        map $request_uri $climbs {
+            "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
+            # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
+            "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
+        }
+    
+        # The internal location of a request that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
+        map "$http_x_skip_checks $request_method $uri" $route {
+            "~ (PUT /collections/[^/]+|GET /collections/[^/]+/exists)/?$" /proxy/first-pod;
+            "~^true " "";
+            "~ PATCH /collections/" /proxy/checked;
+            "~ DELETE /collections/[^/]+/?$" /proxy/checked;
+            "~(?s) (PUT|DELETE) /collections/.+/vectors/." /proxy/checked;
+            "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" /proxy/checked;
+        }
+        upstream checks {
+            server 127.0.0.1:6341 max_fails=0;
+        }
+    
+        # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
+        map "$status$upstream_http_retry_after" $retry_after {
+            429 1;
+        }
+    
+        # The Service offers the pod of a lost node for about 50 seconds, and chooses anew for each of these tries.
+        upstream rest {
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0;
+            keepalive 2000; # with fewer, a burst pays a TLS handshake for each request
+            keepalive_time 5m; # new servers get their share
+            keepalive_timeout 4s; # without shepherd, the server closes idle connections after 5 seconds
+        }
+        upstream grpc {
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0;
+            keepalive 2000;
+            keepalive_time 5m;
+            keepalive_timeout 4s; # a call on an idle connection to a lost node hangs
+        }
+    
+        # A snapshot exists only on the server that created it: the first pod, unless that accepts no connection.
+        upstream grpc-snapshots {
+            server q-qdrant-snapshots:6334 max_fails=0;
+            server q-qdrant-upstream:6334 max_fails=0 backup;
+            server q-qdrant-upstream:6334 max_fails=0 backup;
+            server q-qdrant-upstream:6334 max_fails=0 backup;
+            keepalive_requests 1; # a request on an idle connection to a lost node would hang for an hour
+        }
+        upstream rest-snapshots {
+            server q-qdrant-snapshots:6333 max_fails=0;
+            server q-qdrant-upstream:6333 max_fails=0 backup;
+            server q-qdrant-upstream:6333 max_fails=0 backup;
+            server q-qdrant-upstream:6333 max_fails=0 backup;
+            keepalive_requests 1; # a request on an idle connection to a lost node would hang for an hour
+        }
+    
+        # A Service chooses a server for each connection. Short ones spread the searches of one client, and leave a server
+        # soon after it has turned unready. A Service offers the pod of a lost node for about 50 seconds, so a search tries
+        # five connections within the five seconds for which clients wait. The further tries are for a burst, in which a
+        # healthy server takes long for its TLS handshakes.
+        upstream grpc-searches {
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            server q-qdrant-searches:6334 max_fails=0;
+            keepalive 1000;
+            keepalive_requests 100;
+            keepalive_time 3s;
+            keepalive_timeout 2s;
+        }
+        upstream rest-searches {
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            server q-qdrant-searches:6333 max_fails=0;
+            keepalive 1000;
+            keepalive_requests 100;
+            keepalive_time 3s;
+            keepalive_timeout 2s;
+        }
+    
+        # REST and the dashboard.
+        server {
+            listen 6333;
+            access_log /dev/stdout access;
+            access_log syslog:server=127.0.0.1:6339,nohostname,tag=rest measures;
+            add_header X-Request-Id $id always;
+            add_header Retry-After $retry_after always;
+            add_header Cache-Control "$caching" always;
+            proxy_hide_header Cache-Control;
+            add_header Content-Security-Policy "$policy" always;
+            proxy_hide_header Content-Security-Policy;
+            add_header Cross-Origin-Opener-Policy "same-origin" always;
+            proxy_hide_header Cross-Origin-Opener-Policy;
+            add_header Cross-Origin-Resource-Policy "same-origin" always;
+            proxy_hide_header Cross-Origin-Resource-Policy;
+            add_header Permissions-Policy "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()" always;
+            proxy_hide_header Permissions-Policy;
+            add_header Referrer-Policy "no-referrer" always;
+            proxy_hide_header Referrer-Policy;
+            add_header X-Content-Type-Options "nosniff" always;
+            proxy_hide_header X-Content-Type-Options;
+            add_header X-Frame-Options "DENY" always;
+            proxy_hide_header X-Frame-Options;
+            add_header X-Permitted-Cross-Domain-Policies "none" always;
+            proxy_hide_header X-Permitted-Cross-Domain-Policies;
+            limit_req zone=address burst=4000 nodelay;
+            limit_conn connections 4000;
+            limit_conn all_searches 1250;
+            limit_conn key_searches 1000;
+            limit_conn all_writes 2500;
+            limit_conn key_writes 2000;
+            limit_conn keyless 64;
+    
+            # Errors of the proxy look like those of the server.
+            error_page 403 @403;
+            location @403 {
+                return 403 '{"status":{"error":"the proxy does not allow this path"},"time":0}';
+            }
+            error_page 413 @413;
+            location @413 {
+                return 413 '{"status":{"error":"the request is too large"},"time":0}';
+            }
+            error_page 429 @429;
+            location @429 {
+                return 429 '{"status":{"error":"too many requests"},"time":0}';
+            }
+            error_page 502 @502;
+            location @502 {
+                return 502 '{"status":{"error":"no server answers"},"time":0}';
+            }
+            error_page 504 @504;
+            location @504 {
+                return 504 '{"status":{"error":"the server has not answered in time"},"time":0}';
+            }
+            if ($refused) {
+                return 403;
+            }
+            if ($climbs) {
+                return 403;
+            }
+            if ($route) {
+                rewrite ^ $route last;
+            }
+    
+            proxy_http_version 1.1;
+            proxy_set_header Connection "";
+            proxy_set_header Host $host;
+            proxy_set_header X-Request-Id $id;
+            proxy_set_header Referer "request:$id"; # the server logs this header, and no ids
+            proxy_set_header X-Forwarded-For $remote_addr;
+            proxy_set_header Forwarded ""; # the server would believe it
+            proxy_set_header X-Forwarded-Proto $scheme;
+            proxy_connect_timeout 2s;
+            proxy_read_timeout 5m;
+            proxy_socket_keepalive on; # frees the places of the requests that a dead node has
+            # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
+            proxy_next_upstream_timeout 15s;
+            # Nothing is stored here: a client without a key could fill the disk.
+            proxy_request_buffering off;
+            proxy_max_temp_file_size 0;
+            location / {
+                proxy_pass http://rest;
+            }
+            # The paths of other services, for health checks that cannot be changed.
+            location = /health {
+                proxy_pass http://rest/healthz;
+            }
+            location = /readiness {
+                proxy_pass http://rest/readyz;
+            }
+            location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+                proxy_ignore_client_abort on; # the server works on
+                lingering_time 1s; # a wrong key with a slow body would keep its place
+                proxy_connect_timeout 1s;
+                proxy_pass http://rest-searches;
+            }
+            location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+                proxy_ignore_client_abort on; # the server works on
+                lingering_time 1s; # a wrong key with a slow body would keep its place
+                proxy_pass http://rest;
+            }
+            # Snapshots have any size, and take their time.
+            location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
+                client_max_body_size 0;
+                proxy_read_timeout 1h;
+                proxy_connect_timeout 4s;
+                proxy_pass http://rest-snapshots;
+            }
+            # Shepherd sends a delete there too. A server that lags for seconds would still say that the collection exists.
+            location = /proxy/first-pod {
+                internal;
+                proxy_pass http://rest-snapshots$request_uri;
+            }
+            # Shepherd passes these on itself, and limits their size. A snapshot takes its time.
+            location = /proxy/checked {
+                internal;
+                client_max_body_size 0;
+                proxy_read_timeout 1h;
+                lingering_time 1h; # most clients read a refusal only after they have sent the whole snapshot
+                error_page 429 @429;
+                error_page 504 @504;
+                error_page 502 = @unchecked;
+                proxy_pass http://checks$request_uri;
+            }
+            location @unchecked {
+                lingering_time 1h;
+                return 503 '{"status":{"error":"the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"},"time":0}';
+            }
+        }
+    
+        # gRPC.
+        server {
+            listen 6334 http2;
+            access_log /dev/stdout access;
+            access_log syslog:server=127.0.0.1:6339,nohostname,tag=grpc measures;
+            client_max_body_size 0; # as the server
+            add_header X-Request-Id $id always;
+            limit_req zone=address burst=4000 nodelay;
+            limit_conn connections 4000;
+            limit_conn all_searches 1250;
+            limit_conn key_searches 1000;
+            limit_conn all_writes 2500;
+            limit_conn key_writes 2000;
+            limit_conn keyless 64;
+    
+            # Errors of the proxy are errors of gRPC, which come with the status 200.
+            error_page 404 405 =200 /status/12;
+            location = /status/12 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 12 always;
+                add_header grpc-message "there is no such call" always;
+                return 200 "";
+            }
+            error_page 500 502 503 =200 /status/14;
+            location = /status/14 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 14 always;
+                add_header grpc-message "no server answers" always;
+                return 200 "";
+            }
+            error_page 400 =200 /status/3;
+            location = /status/3 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 3 always;
+                add_header grpc-message "the request is invalid" always;
+                return 200 "";
+            }
+            error_page 408 504 =200 /status/4;
+            location = /status/4 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 4 always;
+                add_header grpc-message "the server has not answered in time" always;
+                return 200 "";
+            }
+            error_page 403 =200 /status/7;
+            location = /status/7 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 7 always;
+                add_header grpc-message "the proxy does not allow this call" always;
+                return 200 "";
+            }
+            error_page 429 =200 /status/8;
+            location = /status/8 {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 8 always;
+                add_header grpc-message "too many requests" always;
+                add_header retry-after 1 always;
+                return 200 "";
+            }
+    
+            grpc_set_header X-Request-Id $id;
+            grpc_set_header X-Forwarded-For $remote_addr;
+            grpc_set_header Forwarded "";
+            grpc_connect_timeout 2s;
+            grpc_read_timeout 5m;
+            grpc_send_timeout 5m;
+            grpc_socket_keepalive on;
+            location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
+                grpc_connect_timeout 1s;
+                grpc_pass grpc://grpc-searches;
+            }
+            location ~ ^/qdrant\.Collections/(Create|CollectionExists)$ {
+                grpc_pass grpc://grpc-snapshots;
+            }
+            location = /status/unchecked {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 14 always;
+                add_header grpc-message "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true" always;
+                return 200 "";
+            }
+            location ~ ^/qdrant\.(Collections/(Update|Delete)|Points/(Create|Delete)VectorName)$ {
+                if ($http_x_skip_checks != true) {
+                    error_page 429 =200 /status/8;
+                    error_page 408 504 =200 /status/4;
+                    error_page 500 502 503 =200 /status/unchecked;
+                    grpc_pass grpc://checks;
+                }
+                grpc_pass grpc://grpc;
+            }
+            location ~ ^/qdrant\.Snapshots/Create$ {
+                grpc_read_timeout 1h;
+                grpc_connect_timeout 4s;
+                if ($http_x_skip_checks != true) {
+                    error_page 429 =200 /status/8;
+                    error_page 408 504 =200 /status/4;
+                    error_page 500 502 503 =200 /status/unchecked;
+                    grpc_pass grpc://checks;
+                }
+                grpc_pass grpc://grpc-snapshots;
+            }
+            # Snapshots take their time, as on REST.
+            location ~ ^/qdrant\.Snapshots/(Create|List|Delete)$ {
+                grpc_read_timeout 1h;
+                grpc_connect_timeout 4s;
+                grpc_pass grpc://grpc-snapshots;
+            }
+            location / {
+                return 403;
+            }
+            # The same as REST allows. qdrant.StorageRead, for example, returns the files of the storage.
+            location ~ ^/(qdrant\.(Points|Qdrant)/|qdrant\.Collections/(Get|List|Create|Update|Delete|UpdateAliases|ListAliases|ListCollectionAliases|CollectionExists|CollectionClusterInfo|CreateShardKey|DeleteShardKey|ListShardKeys)$|grpc\.(health|reflection)\.) {
+                grpc_pass grpc://grpc;
+            }
+        }
+    
+        # For the kubelet, and for metrics.
+        server {
+            listen 8080;
+            access_log off;
+            location = /healthz {
+                return 200 '{"title":"healthy"}';
+            }
+            location = /status {
+                stub_status;
+            }
+        }
+    }
+---
 # ConfigMap/q-shepherd
 # State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
 # set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
@@ -137,6 +655,182 @@ metadata:
     app.kubernetes.io/part-of: qdrant
     app.kubernetes.io/version: 1.21.0
     helm.sh/chart: qdrant-CHART-VERSION
+---
+# Deployment/q-qdrant-proxy
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-proxy
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-proxy
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  replicas: 2
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  selector:
+    matchLabels:
+      app: qdrant-proxy
+      app.kubernetes.io/name: qdrant-proxy
+      app.kubernetes.io/instance: "q"
+  template:
+    metadata:
+      annotations:
+        checksum/config: 86d8a269a3c356a955e797a8b45b561b02668ec8b84b077b3a1d87f53aea4805
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+      labels:
+        app: qdrant-proxy
+        app.kubernetes.io/instance: q
+        app.kubernetes.io/name: qdrant-proxy
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app: qdrant-proxy
+                  app.kubernetes.io/instance: q
+                  app.kubernetes.io/name: qdrant-proxy
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      # The proxies are the only way in, so they need two nodes too. GKE Autopilot refuses a required anti-affinity for so
+      # small a pod.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          minDomains: 2
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app: qdrant-proxy
+              app.kubernetes.io/name: qdrant-proxy
+              app.kubernetes.io/instance: "q"
+      securityContext:
+        fsGroup: 3000
+        runAsGroup: 2000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.tcp_keepalive_intvl
+          value: "2"
+        - name: net.ipv4.tcp_keepalive_probes
+          value: "3"
+        - name: net.ipv4.tcp_keepalive_time
+          value: "3"
+      # Calls that are under way have this long to end.
+      terminationGracePeriodSeconds: 120
+      initContainers:
+        - name: shepherd-proxy-metrics
+          image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args: [proxy-metrics]
+          env:
+            - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+            - {name: SHEPHERD_LOG_LEVEL, value: "info"}
+          ports:
+            - {name: shepherd, containerPort: 6338, protocol: TCP}
+          livenessProbe:
+            httpGet: {path: /healthz, port: shepherd}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+        - name: shepherd-proxy-checks
+          image: "registry.example.org/charts/qdrant-shepherd@sha256:5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args: [proxy-checks]
+          env:
+            - {name: SHEPHERD_MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+            - {name: SHEPHERD_LOG_LEVEL, value: "info"}
+            - {name: SHEPHERD_SERVICE, value: "q-qdrant-upstream"}
+            - {name: SHEPHERD_SNAPSHOTS_SERVICE, value: "q-qdrant-snapshots"}
+          resources:
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+      containers:
+        - name: nginx
+          image: "docker.io/nginx/nginx-unprivileged:1.30.9"
+          imagePullPolicy: IfNotPresent
+          command: [nginx, -c, /etc/nginx/qdrant/nginx.conf, -g, "daemon off;"]
+          ports:
+            - {name: http, containerPort: 6333, protocol: TCP}
+            - {name: grpc, containerPort: 6334, protocol: TCP}
+            - {name: status, containerPort: 8080, protocol: TCP}
+          # Not of the servers: without them, the proxy answers with an error that says so.
+          readinessProbe:
+            httpGet: {path: /healthz, port: status}
+            periodSeconds: 2
+            timeoutSeconds: 3
+          livenessProbe:
+            httpGet: {path: /healthz, port: status}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              # Services and load balancers still send requests for a moment. Then nginx accepts no more connections, and
+              # ends when all requests are answered.
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - sleep 10; kill -QUIT 1; while kill -0 1; do sleep 1; done
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: config, mountPath: /etc/nginx/qdrant, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: config
+          configMap: {name: "q-qdrant-proxy"}
+        - name: tmp
+          emptyDir: {}
 ---
 # Deployment/q-shepherd
 # The component that changes the cluster. To see its state, run
@@ -172,6 +866,17 @@ spec:
         app.kubernetes.io/instance: q
         app.kubernetes.io/name: qdrant-shepherd
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app: qdrant-proxy
+                  app.kubernetes.io/instance: q
+                  app.kubernetes.io/name: qdrant-proxy
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -212,6 +917,8 @@ spec:
             - {name: SHEPHERD_INTERVAL, value: 3s}
             - {name: SHEPHERD_CONFIRM, value: "3"}
             - {name: SHEPHERD_DRY_RUN, value: "false"}
+            - {name: SHEPHERD_EVICT_DEAD_PROXIES, value: "app=qdrant-proxy,app.kubernetes.io/instance=q"}
+            - {name: SHEPHERD_DEFAULT_REPLICATION, value: "3"}
             - {name: SHEPHERD_DEFAULT_WRITE_CONSISTENCY, value: "2"}
             - {name: SHEPHERD_SPARE_REPLICAS_UP_TO, value: "3"}
             - {name: SHEPHERD_SEARCH_REPLICAS_ABOVE, value: "3"}
@@ -541,6 +1248,11 @@ spec:
     - from:
         - podSelector:
             matchLabels:
+              app: qdrant-proxy
+              app.kubernetes.io/name: qdrant-proxy
+              app.kubernetes.io/instance: "q"
+        - podSelector:
+            matchLabels:
               qdrant-client: "true"
         - podSelector:
             matchLabels:
@@ -637,6 +1349,64 @@ spec:
         - {port: 8443, protocol: TCP}
         - {port: 16443, protocol: TCP}
 ---
+# NetworkPolicy/q-qdrant-proxy
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  podSelector:
+    matchLabels:
+      app: qdrant-proxy
+      app.kubernetes.io/name: qdrant-proxy
+      app.kubernetes.io/instance: "q"
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              qdrant-client: "true"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6334, protocol: TCP}
+    # The probes of tend.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: qdrant-shepherd
+              app.kubernetes.io/name: qdrant-shepherd
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
+      ports:
+        - {port: 6338, protocol: TCP}
+  egress:
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - podSelector:
+            matchLabels:
+              app: "qdrant"
+              app.kubernetes.io/name: "qdrant"
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
+        - {port: 6334, protocol: TCP}
+---
 # NetworkPolicy/q-qdrant-test
 # The pod of `helm test` connects to the servers. It is no hook, because a hook would only be deleted by the next test.
 apiVersion: networking.k8s.io/v1
@@ -714,6 +1484,15 @@ spec:
       ports:
         - {port: 6333, protocol: TCP}
         - {port: 6338, protocol: TCP}
+    # The probes of the proxies.
+    - to:
+        - podSelector:
+            matchLabels:
+              app: qdrant-proxy
+              app.kubernetes.io/name: qdrant-proxy
+              app.kubernetes.io/instance: "q"
+      ports:
+        - {port: 6333, protocol: TCP}
     - ports:
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
@@ -820,6 +1599,29 @@ spec:
     matchLabels:
       app: "qdrant"
       app.kubernetes.io/name: "qdrant"
+      app.kubernetes.io/instance: "q"
+---
+# PodDisruptionBudget/q-qdrant-proxy
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # it has no data
+  selector:
+    matchLabels:
+      app: qdrant-proxy
+      app.kubernetes.io/name: qdrant-proxy
       app.kubernetes.io/instance: "q"
 ---
 # PrometheusRule/q-qdrant
@@ -999,6 +1801,92 @@ spec:
         for: 30m
         labels:
           severity: warning
+    - name: qdrant-proxy
+      rules:
+      - alert: QdrantProxyDown
+        annotations:
+          description: For 2 minutes, no pod of the proxy has answered. Clients outside
+            the cluster cannot reach Qdrant. The servers may be well.
+          runbook: Look at the pods of the Deployment whose name ends in -proxy, and at
+            the log of their container nginx.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyDown.md
+          summary: No pod of the Qdrant proxy answers
+        expr: |-
+          max by (namespace, job) (up{namespace="qdrant-test", job="q-shepherd", container="shepherd-proxy-metrics"}) == 0
+            or max by (namespace, job) (shepherd_proxy_up{namespace="qdrant-test", job="q-shepherd"}) == 0
+        for: 2m
+        labels:
+          severity: critical
+      - alert: QdrantProxyAbsent
+        annotations:
+          description: Prometheus has no metrics of the proxy, so the other alerts on
+            it cannot fire. The proxy may have no pod.
+          runbook: Check the Deployment whose name ends in -proxy, and the targets in
+            Prometheus.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyAbsent.md
+          summary: Metrics of the proxy are absent
+        expr: absent(shepherd_proxy_up{namespace="qdrant-test", job="q-shepherd"})
+        for: 10m
+        labels:
+          severity: warning
+      - alert: QdrantProxyErrors
+        annotations:
+          description: For 5 minutes, {{ $value | humanizePercentage }} of the requests
+            to the proxy have failed because no server answered.
+          runbook: If other alerts fire for the servers, start there. If not, check the
+            network between the proxy and the servers, and their certificates.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyErrors.md
+          summary: The Qdrant proxy finds no server for some requests
+        expr: |-
+          sum by (namespace, job) (rate(shepherd_proxy_requests_total{namespace="qdrant-test", job="q-shepherd", status=~"502|504|14"}[5m]))
+            / sum by (namespace, job) (rate(shepherd_proxy_requests_total{namespace="qdrant-test", job="q-shepherd"}[5m])) > 0.01
+        for: 5m
+        labels:
+          severity: warning
+      - alert: QdrantOverloaded
+        annotations:
+          description: For 5 minutes, the proxy has refused {{ $labels.kind }}, because
+            the servers had too many in flight. They are {{ $value | humanizePercentage
+            }} of all requests.
+          runbook: For searches, add pods. For writes, send batches, or give the servers
+            more CPU or faster disks. If the servers are idle, raise proxy.limits.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantOverloaded.md
+          summary: Qdrant gets more requests than it can take
+        expr: |-
+          sum by (namespace, job, kind) (rate(shepherd_proxy_overload_refusals_total{namespace="qdrant-test", job="q-shepherd"}[2m]))
+            / on (namespace, job) group_left sum by (namespace, job) (rate(shepherd_proxy_requests_total{namespace="qdrant-test", job="q-shepherd"}[2m])) > 0.01
+        for: 5m
+        labels:
+          severity: warning
+      - alert: QdrantProxyLimitsReached
+        annotations:
+          description: For 15 minutes, {{ $value | humanizePercentage }} of the requests
+            to the proxy have been refused because a client exceeded a limit.
+          runbook: The log of the proxy has the address of each client. If all have the
+            same one, set proxy.trustedNetworks. If the client may ask for so much, raise
+            proxy.limits.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyLimitsReached.md
+          summary: The Qdrant proxy refuses requests above a limit
+        expr: |-
+          (sum by (namespace, job) (rate(shepherd_proxy_requests_total{namespace="qdrant-test", job="q-shepherd", status=~"429|8"}[5m]))
+            - sum by (namespace, job) (rate(shepherd_proxy_overload_refusals_total{namespace="qdrant-test", job="q-shepherd"}[5m])))
+            / sum by (namespace, job) (rate(shepherd_proxy_requests_total{namespace="qdrant-test", job="q-shepherd"}[5m])) > 0.05
+        for: 15m
+        labels:
+          severity: warning
+      - alert: QdrantProxyCertificateExpires
+        annotations:
+          description: The certificate for clients expires in {{ $value | humanizeDuration
+            }}. After that, clients refuse to connect.
+          runbook: Renew the certificate in the Secret that proxy.tls.existingSecret names.
+            The proxy notices it by itself.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyCertificateExpires.md
+          summary: The certificate of the Qdrant proxy expires soon
+        expr: min by (namespace, job) (shepherd_proxy_certificate_expiry_timestamp_seconds{namespace="qdrant-test",
+          job="q-shepherd"}) - time() < 259200
+        for: 1h
+        labels:
+          severity: critical
     - name: qdrant-peers
       rules:
       - alert: QdrantInstanceDown
@@ -1593,6 +2481,21 @@ spec:
         for: 15m
         labels:
           severity: warning
+      - alert: ShepherdRestoreUnfinished
+        annotations:
+          description: For 10 minutes, a shard of collection {{ $labels.collection }}
+            has had an Active replica without points, so searches miss them. An election
+            during the restore of a snapshot leaves that.
+          runbook: If the collection was just restored, delete it, and restore it again.
+            Otherwise compare its replicas.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdRestoreUnfinished.md
+          summary: An empty replica of {{ $labels.collection }} serves beside one with
+            points
+        expr: max by (namespace, job, collection) (shepherd_unfinished_restore{namespace="qdrant-test",
+          job="q-shepherd"}) > 0
+        for: 10m
+        labels:
+          severity: critical
       - alert: ShepherdReplicasDiffer
         annotations:
           description: Active replicas differ in at least {{ $value }} points, so the
@@ -2763,6 +3666,10 @@ rules:
       - qdrant-storage-q-qdrant-98
       - qdrant-storage-q-qdrant-99
     verbs: [get, patch]
+  # To evict a proxy on a dead node. The names of the proxies are random, so an admission policy confines this to them.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
   # To grow the claims.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -3257,6 +4164,110 @@ spec:
     - {name: p2p, port: 6335, targetPort: p2p, protocol: TCP}
     - {name: metrics, port: 6336, targetPort: metrics, protocol: TCP}
     - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
+---
+# Service/q-qdrant-proxy
+# For clients of the proxy in the cluster, and for an Ingress and routes.
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-proxy"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant-proxy
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant-proxy
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+    qdrant-shepherd.io/release: q
+spec:
+  
+  
+  selector:
+    app: qdrant-proxy
+    app.kubernetes.io/name: qdrant-proxy
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+    - {name: shepherd, port: 6338, targetPort: 6338, protocol: TCP}
+---
+# Service/q-qdrant-searches
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-searches"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-snapshots
+# A snapshot exists only on the server that created it, so the proxy sends all requests for snapshots to the first pod.
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-snapshots"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  
+  # EKS lets the proxy reach a Service only if its selector has the labels that the network policy names.
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+    statefulset.kubernetes.io/pod-name: "q-qdrant-0"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
+---
+# Service/q-qdrant-upstream
+apiVersion: v1
+kind: Service
+metadata:
+  name: "q-qdrant-upstream"
+  namespace: "qdrant-test"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  
+  
+  selector:
+    app: "qdrant"
+    app.kubernetes.io/name: "qdrant"
+    app.kubernetes.io/instance: "q"
+  ports:
+    - {name: http, port: 6333, targetPort: http, protocol: TCP}
+    - {name: grpc, port: 6334, targetPort: grpc, protocol: TCP}
 ---
 # Service/q-shepherd
 # Serves the metrics of the whole cluster.
@@ -3834,6 +4845,41 @@ spec:
         ". If the autoscaler wants this, shepherd drains the pods first, while they run" +
         ". To turn the guard off: kubectl -n qdrant-test patch configmap q-shepherd --type merge -p '{\"data\":{\"guard\":\"off\"}}'"
 ---
+# ValidatingAdmissionPolicy/qdrant-test.q-qdrant.evictions
+# Lets shepherd evict only the proxies of this release. Evictions by people and by other controllers are not checked.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: "qdrant-test.q-qdrant.evictions"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: "qdrant-test"}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [pods/eviction]
+        operations: [CREATE]
+  matchConditions:
+    - name: shepherd
+      expression: "request.userInfo.username == 'system:serviceaccount:qdrant-test:q-shepherd'"
+  validations:
+    - expression: "request.name.matches('^q-qdrant-proxy-[bcdfghjklmnpqrstvwxz2456789]{0,10}-?[bcdfghjklmnpqrstvwxz2456789]{5}$')"
+      reason: Forbidden
+      message: shepherd may evict only the proxies of its release
+    - expression: "!has(object.deleteOptions) || !has(object.deleteOptions.gracePeriodSeconds)"
+      reason: Forbidden
+      message: shepherd may not shorten the grace period of a proxy
+---
 # ValidatingAdmissionPolicy/qdrant-test.q-qdrant.keeper
 # This policy refuses nothing. When the last bound policy with a ConfigMap as parameter is deleted, the API server stops
 # watching ConfigMaps for good and evaluates later policies with stale parameters (observed with Kubernetes 1.36).
@@ -3955,6 +5001,23 @@ spec:
     namespace: "qdrant-test"
     parameterNotFoundAction: Allow
 ---
+# ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.evictions
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "qdrant-test.q-qdrant.evictions"
+  labels:
+    app: qdrant
+    app.kubernetes.io/instance: q
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: qdrant
+    app.kubernetes.io/part-of: qdrant
+    app.kubernetes.io/version: 1.21.0
+    helm.sh/chart: qdrant-CHART-VERSION
+spec:
+  policyName: "qdrant-test.q-qdrant.evictions"
+  validationActions: [Deny]
+---
 # ValidatingAdmissionPolicyBinding/qdrant-test.q-qdrant.keeper
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -4006,9 +5069,9 @@ Qdrant 1.21.0 as release q in namespace qdrant-test:
 3 to 10 peers (autoscaled), new collections keep 3 copies of each shard, and a write needs 2.
 
 Connect (docs/connect.md has a program for each language)
-  balanced gRPC    dns:///q-qdrant-clients.qdrant-test.svc.cluster.local:6334   (round_robin)
-  in the cluster   q-qdrant.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
-  from here        kubectl -n qdrant-test port-forward service/q-qdrant 6333 6334
+  in the cluster   q-qdrant-proxy.qdrant-test.svc.cluster.local   6333 REST, 6334 gRPC
+  past the proxy   q-qdrant.qdrant-test.svc.cluster.local   (without its limits against overload, and its checks)
+  from here        kubectl -n qdrant-test port-forward service/q-qdrant-proxy 6333 6334
   dashboard        http://localhost:6333/dashboard (with the port-forward above)
   API key          kubectl -n qdrant-test get secret qdrant-keys -o go-template='{{index .data "api-key" | base64decode}}'
 

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+	"helm.sh/helm/v3/pkg/chartutil"
 	"sigs.k8s.io/kind/pkg/cluster"
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/kindload"
@@ -35,12 +37,18 @@ func (k *kind) begin(ctx context.Context, screen *screen) error {
 	if err := k.settings.run(ctx, screen, "make", "--no-print-directory", "kind"); err != nil {
 		return err
 	}
-	var server string
+	proxy, err := k.proxyImage()
+	if err != nil {
+		return err
+	}
+	images := []string{"docker.io/qdrant/qdrant:" + serverTag, proxy}
 	both, building := errgroup.WithContext(ctx)
 	both.Go(func() error { return k.buildImage(building) })
-	both.Go(func() (err error) {
-		if server, err = k.serverImage(ctx, screen); err != nil {
-			return err
+	both.Go(func() error {
+		for _, image := range images {
+			if err := k.pull(ctx, screen, image); err != nil {
+				return err
+			}
 		}
 		return k.create(ctx, screen) // also if the build fails, so that the next run finds a whole cluster
 	})
@@ -48,7 +56,7 @@ func (k *kind) begin(ctx context.Context, screen *screen) error {
 		return err
 	}
 	screen.title("Loading the images into the nodes")
-	return new(kindload.Loader).Load(ctx, cluster.NewProvider(), k.cluster, server, shepherdImage)
+	return new(kindload.Loader).Load(ctx, cluster.NewProvider(), k.cluster, append(images, shepherdImage)...)
 }
 
 // buildImage shows the output only after a failure, because kind has the screen meanwhile.
@@ -60,16 +68,24 @@ func (k *kind) buildImage(ctx context.Context) error {
 	return nil
 }
 
-// serverImage returns the image of the tested version of Qdrant after it is in the Docker engine.
-func (k *kind) serverImage(ctx context.Context, screen *screen) (string, error) {
-	const image = "docker.io/qdrant/qdrant:" + serverTag
+func (k *kind) proxyImage() (string, error) {
+	values, err := chartutil.ReadValuesFile(filepath.Join(k.settings.Root, "charts", "qdrant", "values.yaml"))
+	if err != nil {
+		return "", fmt.Errorf("reading the chart's values: %w", err)
+	}
+	image, err := values.Table("proxy.image")
+	return fmt.Sprint(image["repository"], ":", image["tag"]), err
+}
+
+// pull leaves an image in the Docker engine.
+func (k *kind) pull(ctx context.Context, screen *screen, image string) error {
 	if exec.CommandContext(ctx, "docker", "image", "inspect", image).Run() == nil {
-		return image, nil
+		return nil
 	}
 	if err := k.settings.run(ctx, screen, "docker", "pull", image); err != nil {
-		return "", fmt.Errorf("cannot pull the image %s; load it with 'docker load', then run the command again", image)
+		return fmt.Errorf("cannot pull the image %s; load it with 'docker load', then run the command again", image)
 	}
-	return image, nil
+	return nil
 }
 
 func (k *kind) create(ctx context.Context, screen *screen) error {
@@ -108,7 +124,10 @@ func (k *kind) values() map[string]any {
 		return nil
 	}
 	// Forwarded ports are at localhost.
-	return map[string]any{"tls": map[string]any{"mode": "strict", "issuer": "shepherd", "extraNames": []any{"localhost"}}}
+	return map[string]any{
+		"tls":   map[string]any{"mode": "strict", "issuer": "shepherd", "extraNames": []any{"localhost"}},
+		"proxy": map[string]any{"tls": map[string]any{"shareServerCertificate": true}},
+	}
 }
 
 // reach forwards ports of the first pod.

@@ -253,7 +253,8 @@ func (l *local) failure() error {
 
 func (l *local) values() map[string]any {
 	// There are no proxies that must notice the stop of a pod, so do not wait for them.
-	values := map[string]any{"preStopSeconds": 1}
+	// Nor is there an image of nginx.
+	values := map[string]any{"preStopSeconds": 1, "proxy": map[string]any{"enabled": false}}
 	if l.state.Server != "" {
 		values["podAnnotations"] = map[string]any{controlplane.HoldAnnotation: "up", controlplane.LingerAnnotation: "up"}
 	}

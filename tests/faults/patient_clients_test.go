@@ -1,0 +1,73 @@
+//go:build linux
+
+package faults
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// This file shows that the limits against overload cost a healthy cluster nothing.
+
+func (c *caller) refusals() int { return len(c.those(func(made call) bool { return made.refused })) }
+
+func TestAThousandCallsAtOnceGetNoRefusal(t *testing.T) {
+	r := startRelease(t, setup{production: true})
+	r.createForLoad()
+	one := hostsOf(r.startProxies()[:1])
+	for _, kind := range []calls{{}, {grpc: true}, {search: true}, {search: true, grpc: true}} {
+		kind.batch, kind.key, kind.patience = 1, apiKey, poll.Within
+		c := r.newCaller(kind, one)
+		var all sync.WaitGroup
+		for range 1000 {
+			all.Go(c.call)
+		}
+		all.Wait()
+		assert.Len(t, c.those(func(made call) bool { return made.answered }), 1000, "%s: %d refusals", kind, c.refusals())
+	}
+}
+
+// BenchmarkPatientClient sends 300 writes a second through one pod of the proxy, as after the death of the other one's node.
+//
+//	QDRANT_BIN=… go test -v -run '^$' -bench PatientClient -benchtime 1x -timeout 1h ./tests/faults
+func BenchmarkPatientClient(b *testing.B) {
+	for _, kind := range []calls{{}, {grpc: true}} {
+		kind.batch, kind.key, kind.patience = 1, apiKey, 30*time.Second
+		b.Run(kind.String(), func(b *testing.B) {
+			r := startRelease(b, setup{production: true})
+			r.createForLoad()
+			r.lead(r.pods[0])
+			entrance := r.startProxies()[:1]
+			c := r.newCaller(kind, hostsOf(entrance))
+			stop := c.atRandom(300)
+			r.endure(5 * time.Second)
+			loseNode(r)
+			r.pods[0].awaitReady()
+			rollOut(r)
+			stop()
+			b.ReportMetric(float64(c.refusals()), "refused")
+			b.ReportMetric(float64(len(c.those(func(made call) bool { return !made.answered }))), "failed")
+			b.ReportMetric(float64(entrance[0].inFlight()), "places-kept")
+			b.ReportMetric(float64(r.wrongPoints(c)), "wrong")
+		})
+	}
+}
+
+// TestADeadServerGivesItsPlacesBack has requests whose clients have left, and whose server froze before its node died.
+func TestADeadServerGivesItsPlacesBack(t *testing.T) {
+	r := startRelease(t, setup{production: true})
+	r.createForLoad()
+	entrance := r.startProxies()[0]
+	c := r.newCaller(calls{search: true, batch: 1, key: apiKey, patience: time.Second}, []string{entrance.host})
+	freeze(r.pods[2])
+	stop := c.atRandom(20)
+	poll.EventuallyTrue(t, "requests at the frozen server", func() bool { return len(c.those(func(made call) bool { return !made.answered })) > 10 })
+	stop()
+	assert.Positive(t, entrance.inFlight())
+	r.pods[2].loseNode()
+	// The read timeout is longer than this wait.
+	poll.EventuallyTrue(t, "free places", func() bool { return entrance.inFlight() == 0 })
+}
