@@ -23,7 +23,9 @@ func unaccepted(described clusterapi.Description) map[string]string {
 	_ = json.Unmarshal([]byte(text), &added) // any other value names none
 	indexes := described.Indexes()
 	maps.DeleteFunc(added, func(field, indexType string) bool {
-		isTends := indexes[field] != nil && reflect.DeepEqual(collectionconfig.Index(indexes[field]), map[string]any(schemas[indexType]))
+		params := maps.Clone(collectionconfig.Index(indexes[field]))
+		maps.DeleteFunc(params, func(_ string, value any) bool { return value == nil }) // the server lists some unset ones
+		isTends := params != nil && reflect.DeepEqual(params, map[string]any(schemas[indexType]))
 		return !isTends || marks.Has(described.Config, marks.AcceptedIndexKey(field))
 	})
 	return added

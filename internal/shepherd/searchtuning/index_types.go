@@ -104,11 +104,9 @@ func differences(field, indexType string) (all []string) {
 	case "integer":
 		all = append(all, "A match of 3 also finds a later 3.0.")
 	case "float":
-		all = append(all, "A range with both gt and gte, or with both lt and lte, loses one of these bounds.",
-			"A range of dates compares the numbers as microseconds since 1970. It matched no number before.")
+		all = append(all, "A range of dates compares the numbers as microseconds since 1970. It matched no number before.")
 	case "datetime":
-		all = append(all, "A range with both gt and gte, or with both lt and lte, loses one of these bounds.",
-			"A range of numbers compares the dates as microseconds since 1970. It matched no date before.")
+		all = append(all, "A range of numbers compares the dates as microseconds since 1970. It matched no date before.")
 	case "text":
 		all = append(all, "A match of a text finds the words of the index's tokenizer.")
 	}

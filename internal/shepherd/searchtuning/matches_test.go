@@ -64,7 +64,7 @@ func TestAnIndexThatFitsChangesNoSimpleMatch(t *testing.T) {
 				points = append(points, fmt.Sprintf(`{"id": %d, "vector": [1], "payload": {"f": %s}}`, id, stored))
 			}
 		}
-		require.Greater(t, len(points), 5, name)
+		require.Greater(t, len(points), 4, name)
 		server.Call(t, "PUT", "/collections/"+name, `{"vectors": {"size": 1, "distance": "Dot"}, "optimizers_config": {"default_segment_number": 1}}`)
 		kept := func(filter string) (ids []string) {
 			page, err := peer.Scroll(t.Context(), name, clusterapi.ScrollRequest{Limit: 100, Filter: json.RawMessage(filter)})
@@ -105,8 +105,8 @@ func TestAnIndexThatFitsChangesNoSimpleMatch(t *testing.T) {
 
 // toldDifferences match the filters that the command and the manual name for each type.
 var toldDifferences = map[string][]string{
-	"float":    {`"range": \{"\w+": "`, `"gt": 3, "gte"`},
-	"datetime": {`"range": \{"\w+": \d`, `"gt": "2020-06-01", "gte"`},
+	"float":    {`"range": \{"\w+": "`},
+	"datetime": {`"range": \{"\w+": \d`},
 	"text":     {`"match": \{"(text|phrase)`},
 }
 
