@@ -68,12 +68,12 @@ func nextMute(present *peer, others map[int]*peer, now time.Time) *peer {
 	return p
 }
 
-// askServer connects to the port for peers, and closes its half of the connection. The server then closes the other, with TLS or
-// without, and logs nothing above DEBUG. One that loads its collections does not listen yet.
-func (w *Watch) askServer(ctx context.Context, p *peer, ip string) {
+// askServer connects to a port, and closes its half of the connection. The server then closes the other, with TLS or without, and
+// logs nothing above DEBUG. One that loads its collections does not listen yet.
+func (w *Watch) askServer(ctx context.Context, p *peer, ip, port string) {
 	dialing, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	connection, err := w.options.Dial(dialing, "tcp", net.JoinHostPort(ip, serverPort))
+	connection, err := w.options.Dial(dialing, "tcp", net.JoinHostPort(ip, port))
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		w.update(func() { p.ignored = 0 })
 	}
@@ -82,7 +82,9 @@ func (w *Watch) askServer(ctx context.Context, p *peer, ip string) {
 	}
 	defer func() { _ = connection.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = connection.Close() })()
-	w.update(func() { p.ignored++ })
+	if port == serverPort {
+		w.update(func() { p.ignored++ })
+	}
 	if halves, has := connection.(interface{ CloseWrite() error }); has {
 		_ = halves.CloseWrite() // the read has the error too
 	}

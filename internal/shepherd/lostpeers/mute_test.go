@@ -49,6 +49,11 @@ func TestAServerThatReactsIsNotMute(t *testing.T) {
 			assert.Empty(t, r.after(70*time.Millisecond, faults{}))
 		}
 	})
+	withRelease(t, "only REST reacts", 3, func(t *testing.T, r *release) {
+		for range 100 {
+			assert.Empty(t, r.after(300*time.Millisecond, faults{busy: last}))
+		}
+	})
 	withRelease(t, "each reaction takes seven seconds", 3, func(t *testing.T, r *release) {
 		r.after(7500*time.Millisecond, faults{slow: last})
 		for range 100 {

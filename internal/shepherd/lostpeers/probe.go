@@ -6,13 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
 )
 
 const (
-	sidecarPort = "6338"
+	sidecarPort = ports.Metrics
 	// serverPort is tried too while the sidecar's does not accept: a network policy may admit only the servers.
-	serverPort = "6335"
+	serverPort = ports.Peers
 	// resolveEvery bounds how long an address that accepts counts as the pod's: another pod may have got it.
 	resolveEvery = 30 * time.Second
 	// askTimeout bounds a look-up, and a request for an opinion.
@@ -29,13 +30,17 @@ func (w *Watch) round(ctx context.Context) {
 		suspicious = suspicious || p.count.Silent() > 0 || len(p.opinion.Silent) > 0 || p.unanswered() >= askEvery
 	}
 	for _, p := range w.peers {
-		ips, ports := p.ips, []string{sidecarPort}
+		ips, numbers := p.ips, []string{sidecarPort}
 		if p.count.Accepting() == 0 {
-			ports = append(ports, serverPort)
+			numbers = append(numbers, serverPort)
 		}
-		w.requests.Go(func() { w.probe(ctx, p, addresses(ips, ports)) })
+		w.requests.Go(func() { w.probe(ctx, p, addresses(ips, numbers)) })
 		if len(ips) > 0 {
-			w.requests.Go(func() { w.askServer(ctx, p, ips[0]) })
+			w.requests.Go(func() { w.askServer(ctx, p, ips[0], serverPort) })
+		}
+		// Under a burst of gRPC, the port for peers can wait for seconds. REST has threads of its own.
+		if len(ips) > 0 && p.unanswered() > 0 {
+			w.requests.Go(func() { w.askServer(ctx, p, ips[0], ports.REST) })
 		}
 		if p.count.Accepting() == 0 || now.Sub(p.resolved) >= resolveEvery {
 			p.resolved = now
@@ -48,9 +53,9 @@ func (w *Watch) round(ctx context.Context) {
 	}
 }
 
-func addresses(ips, ports []string) (all []string) {
+func addresses(ips, numbers []string) (all []string) {
 	for _, ip := range ips {
-		for _, port := range ports {
+		for _, port := range numbers {
 			all = append(all, net.JoinHostPort(ip, port))
 		}
 	}

@@ -30,6 +30,8 @@ import (
 // faults are those of a simulated release. All fields have ordinals.
 type faults struct {
 	dead, noSidecar, earlierRelease, starved, sidecarPortBlocked, moved []int
+	// busy servers react only on the port of REST.
+	busy []int
 	// deaf receive nothing, and reach the others. DNS gives an earlier address of those in lateDNS.
 	deaf, lateDNS []int
 	// The servers of frozen react to nothing, those of slow after seven seconds, and those of loading do not listen.
@@ -90,12 +92,12 @@ func (r *release) dial(ctx context.Context, from int, address string) (net.Conn,
 	case f.drops(from, to, ip, port):
 		<-ctx.Done()
 		return nil, ctx.Err()
-	case port == sidecarPort && slices.Contains(f.noSidecar, to), port == serverPort && slices.Contains(f.loading, to):
+	case port == sidecarPort && slices.Contains(f.noSidecar, to), port != sidecarPort && slices.Contains(f.loading, to):
 		return nil, syscall.ECONNREFUSED
 	}
 	near, far := net.Pipe()
-	if port == serverPort {
-		r.reactions.Go(func() { r.react(far, to) })
+	if port != sidecarPort {
+		r.reactions.Go(func() { r.react(far, to, port) })
 		return near, nil
 	}
 	go r.serve(far, to)
@@ -103,7 +105,10 @@ func (r *release) dial(ctx context.Context, from int, address string) (net.Conn,
 }
 
 // react closes a connection as the server of a pod does, once that runs.
-func (r *release) react(connection net.Conn, ordinal int) {
+func (r *release) react(connection net.Conn, ordinal int, port string) {
+	if port == serverPort && slices.Contains(r.now().busy, ordinal) {
+		<-time.After(reactionTimeout)
+	}
 	if slices.Contains(r.now().slow, ordinal) {
 		<-time.After(7 * time.Second)
 	}
