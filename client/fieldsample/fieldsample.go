@@ -1,60 +1,16 @@
-// Package fieldsample reads a payload field in some points, and derives the filters that try the links of its index.
+// Package fieldsample derives the filters that try the links of a field's index from some payloads.
 package fieldsample
 
 import (
 	"cmp"
 	"fmt"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
-
-// pathPart is a quoted name, an index of a list, or a plain name (lib/segment/src/json_path/parse.rs).
-var pathPart = regexp.MustCompile(`"[^"]*"|\[\d*\]|[^.\[]+`)
-
-// Root returns the first name of a path, as a selector of the payload takes it.
-func Root(path string) string { return pathPart.FindString(path) }
-
-// Values returns what a payload has at a path. It enters every list on the way, so it may find more than a filter does.
-// A list at the end gives its elements, and a null there gives nothing.
-func Values(payload map[string]any, path string) (values []any) {
-	values = []any{payload}
-	for _, part := range pathPart.FindAllString(path, -1) {
-		if part[0] != '[' {
-			values = members(values, strings.Trim(part, `"`))
-		}
-	}
-	return Elements(values)
-}
-
-// Elements replaces each list by its elements, as indexes and filters do.
-func Elements(values []any) (elements []any) {
-	for _, value := range values {
-		if list, is := value.([]any); is {
-			elements = append(elements, list...)
-		} else {
-			elements = append(elements, value)
-		}
-	}
-	return elements
-}
-
-func members(values []any, name string) (found []any) {
-	for _, value := range values {
-		switch value := value.(type) {
-		case []any:
-			found = append(found, members(value, name)...)
-		case map[string]any:
-			if value[name] != nil {
-				found = append(found, value[name])
-			}
-		}
-	}
-	return found
-}
 
 // Condition is one of a filter of Qdrant's REST API.
 type Condition = map[string]any
@@ -67,8 +23,9 @@ var shares = []float64{0.05, 0.1, 0.2}
 // An integer index gets matches, so pass float for one that has only ranges.
 func Conditions(field, indexType string, payloads []map[string]any) []Condition {
 	var values []any
+	path := payloadpath.Parse(field)
 	for _, payload := range payloads {
-		values = append(values, Values(payload, field)...)
+		values = append(values, payloadpath.Elements(path.Values(payload))...)
 	}
 	switch indexType {
 	case "float":
@@ -76,7 +33,11 @@ func Conditions(field, indexType string, payloads []map[string]any) []Condition 
 	case "datetime":
 		return ranges(field, slices.Sorted(slices.Values(only[string](values))), len(payloads))
 	case "geo":
-		return bands(field, sortedNumbers(members(values, "lat")), len(payloads))
+		var latitudes []any
+		for _, place := range only[map[string]any](values) {
+			latitudes = append(latitudes, place["lat"])
+		}
+		return bands(field, sortedNumbers(latitudes), len(payloads))
 	case "text":
 		return matches(field, "text", wordsOf(only[string](values)), len(payloads))
 	}

@@ -9,18 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestValues(t *testing.T) {
-	t.Parallel()
-	var payload map[string]any
-	require.NoError(t, json.Unmarshal([]byte(`{"a": {"b": ["x", null, ["y"]]}, "list": [{"n": 1}, {"n": 2}, 3], "a.b": true, "none": null}`), &payload))
-	for path, want := range map[string][]any{
-		"a.b": {"x", nil, []any{"y"}}, "list[].n": {1.0, 2.0}, "list[0].n": {1.0, 2.0}, `"a.b"`: {true}, "none": nil, "a.b.c": nil,
-	} {
-		assert.Equal(t, want, Values(payload, path), path)
-	}
-	assert.Equal(t, []string{"a", "list", `"a.b"`}, []string{Root("a.b"), Root("list[].n"), Root(`"a.b".c`)})
-}
-
 func TestConditions(t *testing.T) {
 	t.Parallel()
 	var payloads []map[string]any

@@ -12,9 +12,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
 
-	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
@@ -90,36 +90,13 @@ func storedValues(ctx context.Context, c *vector.Collection[document], info vect
 			return nil, err
 		}
 		for _, one := range page.Documents {
-			values = append(values, valuesAt(one.Payload, key)...)
+			values = append(values, payloadpath.Parse(key).Values(one.Payload)...)
 		}
 		if len(values) > 0 || page.Next == nil {
 			break
 		}
 	}
 	return values, nil
-}
-
-// valuesAt returns the values at a path such as author.tags[], without nulls.
-func valuesAt(value any, path string) (values []any) {
-	if value == nil {
-		return nil
-	}
-	if path == "" {
-		return []any{value}
-	}
-	if list, is := value.([]any); is {
-		for _, element := range list {
-			values = append(values, valuesAt(element, path)...)
-		}
-		return values
-	}
-	object, _ := value.(map[string]any)
-	name, rest, _ := strings.Cut(path, ".")
-	if quoted, is := strings.CutPrefix(path, `"`); is {
-		name, rest, _ = strings.Cut(quoted, `"`)
-		rest = strings.TrimPrefix(strings.TrimPrefix(rest, "[]"), ".")
-	}
-	return valuesAt(object[strings.TrimSuffix(name, "[]")], rest)
 }
 
 // commonType returns "" if the values have no or several types.
@@ -151,7 +128,7 @@ func commonType(values []any) vectorfile.Type {
 // noteUnindexed names the first value of each field that its index cannot read, and that filters therefore miss.
 func (d *destination) noteUnindexed(one document) {
 	for key, kind := range d.indexes {
-		for _, value := range fieldsample.Elements(valuesAt(one.Payload, key)) {
+		for _, value := range payloadpath.Elements(payloadpath.Parse(key).Values(one.Payload)) {
 			if value != nil && !indexReads(kind, value) {
 				d.s.note("the %s index of field %s cannot read %.60q of point %s, so filters miss such points", strings.ToLower(kind.String()), key, fmt.Sprint(value), one.ID)
 				delete(d.indexes, key)
@@ -200,7 +177,7 @@ func filterFor(ctx context.Context, text string, c *vector.Collection[document],
 		}
 		if _, asked := known[key]; !asked {
 			values, _ := storedValues(ctx, c, info, key) // the search itself reports an error
-			known[key] = commonType(fieldsample.Elements(values))
+			known[key] = commonType(payloadpath.Elements(values))
 		}
 		return known[key]
 	})

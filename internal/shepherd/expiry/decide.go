@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
@@ -125,7 +126,7 @@ func CheckFields(outcomes []Outcome) error {
 func (e Erasure) filter(c collection) clusterapi.Object {
 	throughArrays := 0
 	for field := range e.Where {
-		if slices.Contains(parsePath(field), anyElement) {
+		if slices.Contains(payloadpath.Parse(field), payloadpath.AnyElement) {
 			throughArrays++
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"io"
 	"slices"
 	"strings"
@@ -46,7 +47,7 @@ func (e Erasure) validate() error {
 		if field == "" || value == "" {
 			return fmt.Errorf("the condition %q is incomplete; write FIELD=VALUE", field+"="+value)
 		}
-		if !fieldPattern.MatchString(field) {
+		if !payloadpath.Valid(field) {
 			return fmt.Errorf("%s is no field; write a path such as user, metadata.user or members[].id", field)
 		}
 	}

@@ -11,78 +11,17 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
 // This file decides by its payload whether a point belongs to a subject. A filter of the server cannot do that: it tells
 // 42 from 42.0, and what it matches depends on the field's index.
 
-// keyPattern is a key in Qdrant's paths, with or without quotes.
-const keyPattern = `"[^"\\]*"|[^.\[\]"\\]+`
-
 var (
-	fieldPattern   = regexp.MustCompile(`^(` + keyPattern + `)(\.(` + keyPattern + `)|\[\d*\])*$`)
-	stepPattern    = regexp.MustCompile(keyPattern + `|\[\d*\]`)
 	decimalPattern = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+)?$`)
 	uuidPattern    = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
 )
-
-// path leads to the values of a field. Each step is a key in quotes, an index in brackets, or anyElement.
-type path []string
-
-const anyElement = "[]"
-
-func parsePath(field string) path {
-	steps := stepPattern.FindAllString(field, -1)
-	for i, step := range steps {
-		if !entersArray(step) {
-			steps[i] = `"` + strings.Trim(step, `"`) + `"`
-		}
-	}
-	return steps
-}
-
-func entersArray(step string) bool { return strings.HasPrefix(step, "[") }
-
-// selector returns the part of the payload to ask for: the path up to its first array.
-func (p path) selector() string {
-	if i := slices.IndexFunc(p, entersArray); i >= 0 {
-		p = p[:i]
-	}
-	return strings.Join(p, ".")
-}
-
-func (p path) values(root any) []any {
-	found := []any{root}
-	for _, step := range p {
-		var next []any
-		for _, value := range found {
-			next = append(next, children(value, step)...)
-		}
-		found = next
-	}
-	return found
-}
-
-// children returns the values that one step leads to.
-func children(value any, step string) []any {
-	if !entersArray(step) {
-		object, _ := value.(map[string]any)
-		if child, found := object[strings.Trim(step, `"`)]; found {
-			return []any{child}
-		}
-		return nil
-	}
-	array, _ := value.([]any)
-	if step == anyElement {
-		return array
-	}
-	i, err := strconv.Atoi(strings.Trim(step, "[]"))
-	if err != nil || i >= len(array) {
-		return nil
-	}
-	return array[i : i+1]
-}
 
 // form is a value without its spelling, so that equal values have the same form.
 type form struct{ kind, text string }
@@ -128,7 +67,7 @@ func formsOf(value any) (forms []form) {
 
 // condition is one FIELD=VALUE.
 type condition struct {
-	path  path
+	path  payloadpath.Path
 	forms []form
 }
 
@@ -144,8 +83,8 @@ func newSubject(where map[string]string) (s subject) {
 			exact = append(exact, numberForm(text))
 			rounded = append(rounded, numberForm(text+"e0"))
 		}
-		s.exact = append(s.exact, condition{parsePath(field), exact})
-		s.rounded = append(s.rounded, condition{parsePath(field), slices.Concat(exact, rounded)})
+		s.exact = append(s.exact, condition{payloadpath.Parse(field), exact})
+		s.rounded = append(s.rounded, condition{payloadpath.Parse(field), slices.Concat(exact, rounded)})
 	}
 	return s
 }
@@ -163,7 +102,7 @@ func meets(value any, conditions []condition) bool {
 		}
 	}
 	for step, rest := range byStep {
-		if !slices.ContainsFunc(children(value, step), func(child any) bool { return meets(child, rest) }) {
+		if !slices.ContainsFunc(payloadpath.Children(value, step), func(child any) bool { return meets(child, rest) }) {
 			return false
 		}
 	}
@@ -195,7 +134,7 @@ func (s subject) judge(payload any) verdict {
 type matcher map[string]*watchedField
 
 type watchedField struct {
-	path path
+	path payloadpath.Path
 	// subjects has each subject under the forms of its first condition.
 	subjects map[form][]subject
 	// seen is true once a point had the field.
@@ -208,7 +147,7 @@ func newMatcher(erasures []Erasure) matcher {
 		fields := slices.Sorted(maps.Keys(e.Where))
 		for _, field := range fields {
 			if m[field] == nil {
-				m[field] = &watchedField{path: parsePath(field), subjects: map[form][]subject{}}
+				m[field] = &watchedField{path: payloadpath.Parse(field), subjects: map[form][]subject{}}
 			}
 		}
 		s, first := newSubject(e.Where), m[fields[0]]
@@ -222,7 +161,7 @@ func newMatcher(erasures []Erasure) matcher {
 // selectors returns the parts of the payload that judge needs.
 func (m matcher) selectors() (list []string) {
 	for _, field := range m {
-		list = append(list, field.path.selector())
+		list = append(list, field.path.Selector())
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
@@ -241,7 +180,7 @@ func (m matcher) judge(point clusterapi.Point) (verdict, error) {
 	}
 	result := ofAnother
 	for _, field := range m {
-		values := field.path.values(payload)
+		values := field.path.All(payload)
 		field.seen = field.seen || len(values) > 0
 		for _, f := range formsOf(values) {
 			for _, s := range field.subjects[f] {

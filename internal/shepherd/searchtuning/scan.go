@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -23,10 +23,10 @@ const (
 // checkValues reads the field in all points, and returns how many have it. It goes replica by replica, because a scroll of the
 // collection shows only one of the points that have the same id under several shard keys.
 func (x Index) checkValues(ctx context.Context, s survey) (points int, err error) {
-	holders := s.collections[x.Collection].holders
+	holders, path := s.collections[x.Collection].holders, payloadpath.Parse(x.Field)
 	for _, shard := range slices.Sorted(maps.Keys(holders)) {
 		err := x.eachPayload(ctx, s.Clients[holders[shard]], shard, func(id clusterapi.PointID, payload map[string]any) error {
-			values := fieldsample.Values(payload, x.Field)
+			values := payloadpath.Elements(path.Values(payload))
 			points += min(1, len(values))
 			if slices.ContainsFunc(values, func(value any) bool { return !fits(x.Type, value) }) {
 				return fmt.Errorf("point %s has a value that does not fit an index of the type %s, which would change what matches; "+
@@ -45,7 +45,7 @@ func (x Index) checkValues(ctx context.Context, s survey) (points int, err error
 }
 
 func (x Index) eachPayload(ctx context.Context, peer *clusterapi.Client, shard clusterapi.ShardID, each func(clusterapi.PointID, map[string]any) error) error {
-	request := clusterapi.ScrollRequest{Limit: pageSize, PayloadFields: []string{fieldsample.Root(x.Field)}}
+	request := clusterapi.ScrollRequest{Limit: pageSize, PayloadFields: []string{payloadpath.Parse(x.Field).Selector()}}
 	for {
 		page, err := x.readPage(ctx, peer, shard, &request)
 		if err != nil {
