@@ -1,17 +1,17 @@
-# 100,000,000 vectors of 768 dimensions. Their replicas take 178.8 GiB of memory and 877.8 GiB of disk, as calculated by
+# 100,000,000 vectors of 768 dimensions. Their replicas take 268.2 GiB of memory and 1.3 TiB of disk, as calculated by
 #   vector size --dimensions 768 --output values --points 100M
 # Use it on top of values-prod.yaml, and never on top of values-recommended.yaml. It applies to new collections.
 #   helm install q charts/qdrant -f values/values-prod.yaml -f values/values-large.yaml
-replicas: 6
-autoscaling: {minReplicas: 6, maxReplicas: 12}
+replicas: 9
+autoscaling: {minReplicas: 9, maxReplicas: 18}
 
 resources:
   requests: {memory: 48Gi}
   limits: {memory: 48Gi}
 
 collection:
-  replicationFactor: 2 # a write needs only one, so a partition can lose it; with --copies 3 it needs two
-  shardNumber: 24
+  replicationFactor: 3
+  shardNumber: 36
   payloadMemory: cold
   vectorsMemory: cold
   # Run `vector tune --save` after the load: searches may need to rescore with the vectors on disk.
@@ -25,4 +25,4 @@ optimizers: {maxSegmentSizeKb: 2048000, indexingThresholdKb: 2000}
 
 persistence:
   data: {size: 300Gi}
-  snapshots: {size: 100Gi}
+  snapshots: {size: 50Gi}

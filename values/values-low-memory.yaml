@@ -18,6 +18,6 @@ hnsw:
 optimizers:
   # The threshold holds for each segment. 20,000 vectors x 768 dimensions x 4 bytes are 60,000 KiB, or 20,000 in each of
   # the 3 shards of values-prod.yaml with 1 segment. Less than half of that puts most of them into a graph.
-  # After values-large.yaml, set 2000 again for its 24 shards.
+  # After values-large.yaml, set 2000 again for its 36 shards.
   indexingThresholdKb: 9000
   defaultSegmentNumber: 1

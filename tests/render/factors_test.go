@@ -52,10 +52,10 @@ func TestFactors(t *testing.T) {
 		"a factor of the user's":   {production, `collection: {writeConsistencyFactor: 2}`, factors{"3", "2", false}},
 		"spares turned off":        {production, `collection: {spareReplicas: false}`, factors{"3", "2", false}},
 		"the default installation": {"values-recommended.yaml", ``, factors{"3", "2", true}},
-		"the large profile":        {"values-large.yaml", ``, factors{"2", "1", false}},
-		"sized":                    {production, sizedValues(t, "--dimensions 768 --points 5M"), factors{"2", "1", false}},
+		"the large profile":        {"values-large.yaml", ``, factors{"3", "2", true}},
+		"sized for two":            {production, sizedValues(t, "--dimensions 768 --points 5M --copies 2"), factors{"2", "1", false}},
 		"sized for one replica":    {production, sizedValues(t, "--dimensions 768 --points 5M --copies 1"), factors{"1", "1", false}},
-		"sized for three":          {production, sizedValues(t, "--dimensions 768 --points 5M --copies 3"), factors{"3", "2", true}},
+		"sized":                    {production, sizedValues(t, "--dimensions 768 --points 5M"), factors{"3", "2", true}},
 	}, func(t *testing.T, c release) {
 		var options []chart.Option
 		if c.profile != "" {

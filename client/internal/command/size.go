@@ -50,7 +50,7 @@ func sizeCommand(p Process) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.points, "points", "", "number of points, such as 250000, 500k, 100M or 1B (required)")
 	f.Uint64Var(&o.collection.Dimensions, "dimensions", 0, "dimensions of a vector (required)")
-	f.Uint64Var(&o.collection.Copies, "copies", 2, "replication factor")
+	f.Uint64Var(&o.collection.Copies, "copies", 3, "replication factor")
 	f.Uint64Var(&o.collection.M, "m", 16, "m of the HNSW index")
 	f.StringVar(&o.collection.Effort, "effort", "medium", "effort of the builds of the index: low, medium, high or xhigh")
 	f.Uint64Var(&o.collection.Builds, "builds", 1, "graphs that a peer builds at once: one for each 8 of its CPUs")

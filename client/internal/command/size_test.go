@@ -13,7 +13,8 @@ import (
 
 func TestSizeCommand(t *testing.T) {
 	d := desk{t: t}
-	assert.Regexp(t, `int8 +178.8 GiB +877.8 GiB +6 +24 +48Gi +300Gi`, d.line("size --points 100M --dimensions 768"))
+	assert.Regexp(t, `int8 +178.8 GiB +877.8 GiB +6 +24 +48Gi +300Gi`, d.line("size --points 100M --dimensions 768 --copies 2"))
+	assert.Regexp(t, `int8 +268.2 GiB +1.3 TiB +9 +36 +48Gi +300Gi`, d.line("size --points 100M --dimensions 768"))
 	assert.Regexp(t, `none .* 1 +4 +1Gi +3Gi`, d.line("size --points 1.5k --dimensions 4 --copies 1"))
 	for _, points := range []string{"0", "-1", "1.5", "NaN", "many", "1e30"} {
 		d.refuses("size --dimensions 4 --points "+points, "--points")
