@@ -100,7 +100,7 @@ install: preflight-install $(BIN)/.helm-$(HELM_VERSION) ## Check the cluster of 
 
 PLUGIN_DIR ?= $(or $(shell go env GOBIN),$(firstword $(subst :, ,$(shell go env GOPATH)))/bin)
 plugin: ## Install `kubectl shepherd` and its completion into PLUGIN_DIR, by default the directory of `go install`.
-	$(call build,$(PLUGIN_DIR)/kubectl-shepherd,./cmd/shepherd,-X main.version=$$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml))
+	$(call build,$(PLUGIN_DIR)/kubectl-shepherd,./cmd/shepherd,-X main.version=$$(sed -n 's/^version: //p' charts/qdrant/Chart.yaml),grpcnotrace)
 	@install scripts/kubectl-complete.sh "$(PLUGIN_DIR)/kubectl_complete-shepherd"
 	@[ "$$(command -v kubectl-shepherd)" -ef "$(PLUGIN_DIR)/kubectl-shepherd" ] || echo "kubectl does not find it yet: put $(PLUGIN_DIR) first on your PATH"
 
@@ -420,11 +420,11 @@ e2e-matrix: ## Write the names of the e2e suites as an output of a GitHub workfl
 preflight-%:
 	@scripts/preflight.sh $*
 
-# $(call build,FILE,PACKAGE,LINKER FLAGS) builds a tool in the cache, where Go leaves one that is up to date alone, and
+# $(call build,FILE,PACKAGE,LINKER FLAGS,TAGS) builds a tool in the cache, where Go leaves one that is up to date alone, and
 # copies it into the clone.
 define build
 @echo "building $(notdir $(1)); the first time takes several minutes"; began=$$SECONDS; mkdir -p $(BIN) $(dir $(1)); \
-$(progress) "building $(notdir $(1))" go build -buildvcs=false -ldflags "-s -w $(3)" -o "$(TOOLS_CACHE)/$(notdir $(1))" $(2); \
+$(progress) "building $(notdir $(1))" go build -buildvcs=false -tags "$(4)" -ldflags "-s -w $(3)" -o "$(TOOLS_CACHE)/$(notdir $(1))" $(2); \
 install "$(TOOLS_CACHE)/$(notdir $(1))" $(1); echo "built $(notdir $(1)) in $$((SECONDS - began)) s"
 endef
 

@@ -24,7 +24,7 @@ for platform in linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64;
     echo "compiling $name"
     mkdir "$staging/$name"
     cp LICENSE "$staging/$name/"
-    CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/} go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$version" -o "$staging/$name/" "$command"
+    CGO_ENABLED=0 GOOS=${platform%/*} GOARCH=${platform#*/} go build -tags grpcnotrace -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$version" -o "$staging/$name/" "$command"
     tar --create --directory "$staging" --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner "$name" | gzip --no-name >"$out/$name.tar.gz"
   done
 done

@@ -83,7 +83,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     env:
-      SUITE: core,backups,recovery,standby
+      SUITE: core,backups,point-in-time,standby
       FULL: 1
       E2E_QDRANT_IMAGE: docker.io/qdrant/qdrant:v1.20.4-unprivileged
       QDRANT_BIN: ${{ github.workspace }}/bin/qdrant

@@ -253,7 +253,7 @@ func (c *Client) StreamShard(ctx context.Context, collection string, shard Shard
 	return c.streamShard(ctx, collection, shard, "identity")
 }
 
-// StreamShardCompressed is StreamShard, and asks for zstd. A gateway may drop that wish.
+// StreamShardCompressed is StreamShard, and asks for zstd. A gateway may drop that header.
 func (c *Client) StreamShardCompressed(ctx context.Context, collection string, shard ShardID) (io.ReadCloser, error) {
 	return c.streamShard(ctx, collection, shard, "zstd")
 }

@@ -95,11 +95,6 @@ func (s Strict) MostIDs(wanted int) int {
 	return wanted
 }
 
-// MaxQueryLimit returns the limit that is set, even while strict mode is off, or 0.
-func MaxQueryLimit(config object) int {
-	return Number(config.Child("strict_mode_config")["max_query_limit"])
-}
-
 // DenseVectors returns the parameters of the dense vectors by name. The unnamed vector has the name "".
 func DenseVectors(config object) object { return ByName(config.Child("params").Child("vectors")) }
 

@@ -145,9 +145,6 @@ func ReplicationFactorUpdate(factor int) object {
 	return object{"params": object{"replication_factor": factor}}
 }
 
-// StrictModeOff returns the request that turns strict mode off, and keeps its limits.
-func StrictModeOff() object { return object{"strict_mode_config": object{"enabled": false}} }
-
 // VectorSchemas returns for each dense and sparse vector the request that adds it. It has what no update can change.
 func VectorSchemas(config object) map[string]object {
 	schemas := map[string]object{}

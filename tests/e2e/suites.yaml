@@ -171,7 +171,7 @@ suites:
       - "q-qdrant-restore: update configmaps"
       - "q-qdrant-restore: update coordination.k8s.io/leases"
       - "q-qdrant-restore: get persistentvolumeclaims"
-  - name: recovery
+  - name: point-in-time
     subject: incremental backups and logs through a rollout and moves, and a restore to the time before an accident
     minutes: 13
     tests: [TestRecoveryToATime]

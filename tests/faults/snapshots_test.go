@@ -182,7 +182,7 @@ func TestASnapshotWithShardKeysIsNoSuccessWithoutThem(t *testing.T) {
 
 	answer := entrance.upload("copy", snapshot)
 	assert.Equal(t, http.StatusConflict, answer.StatusCode)
-	assert.Contains(t, answer.Text, "a recovery creates no shard keys")
+	assert.Contains(t, answer.Text, "a restore creates no shard keys")
 	entrance.must("PUT", "/collections/copy/shards", `{"shard_key": "a"}`)
 	require.Equal(t, http.StatusOK, entrance.upload("copy", snapshot, "X-Skip-Checks", "true").StatusCode)
 	for _, p := range r.pods {

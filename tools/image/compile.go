@@ -27,6 +27,7 @@ func compile(ctx context.Context, module, name, version string, platform v1.Plat
 	defer func() { _ = os.RemoveAll(dir) }()
 	output := filepath.Join(dir, name)
 	command := exec.CommandContext(ctx, "go", "build", "-buildvcs=false",
+		"-tags", "grpcnotrace", // gRPC's tracing page keeps the linker from dropping unused methods, which doubles the size
 		"-ldflags", "-s -w -buildid= -X main.version="+version, "-o", output, commands[name])
 	command.Dir = module
 	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+platform.OS, "GOARCH="+platform.Architecture,

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
@@ -21,7 +22,7 @@ type proxyChecksOptions struct {
 
 func (o *proxyChecksOptions) addFlags(f *flags) {
 	f.memoryLimit()
-	f.StringVar(&o.listen, "listen", "127.0.0.1:6341", "address to which nginx sends the requests that need a check")
+	f.StringVar(&o.listen, "listen", "127.0.0.1:"+ports.ProxyChecks, "address to which nginx sends the requests that need a check")
 	f.must(&o.service, "service", "host name of the Service of the ready servers")
 	f.StringVar(&o.first, "snapshots-service", "", "host name of the Service of the server that takes snapshots, unless that accepts no connection")
 	f.StringVar(&o.config.CAFile, "ca-file", "", "file with the CA bundle that verifies the server certificates; without it, the servers use no TLS")
@@ -30,7 +31,7 @@ func (o *proxyChecksOptions) addFlags(f *flags) {
 
 func (o *proxyChecksOptions) run(ctx context.Context, s *session, _ []string) error {
 	of := func(host string) []proxychecks.Addresses {
-		return []proxychecks.Addresses{{REST: net.JoinHostPort(host, "6333"), GRPC: net.JoinHostPort(host, "6334")}}
+		return []proxychecks.Addresses{{REST: net.JoinHostPort(host, ports.REST), GRPC: net.JoinHostPort(host, ports.GRPC)}}
 	}
 	o.config.Servers = slices.Repeat(of(o.service), serviceTries)
 	o.config.Snapshots = o.config.Servers

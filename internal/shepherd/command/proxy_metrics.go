@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxymetrics"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
 )
@@ -18,7 +19,7 @@ type proxyMetricsOptions struct {
 func (o *proxyMetricsOptions) addFlags(f *flags) {
 	f.memoryLimit()
 	f.StringVar(&o.metricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
-	f.StringVar(&o.config.Listen, "listen", "127.0.0.1:6339", "UDP address to which nginx sends its access log")
+	f.StringVar(&o.config.Listen, "listen", "127.0.0.1:"+ports.ProxyLog, "UDP address to which nginx sends its access log")
 	f.StringVar(&o.config.Status, "status", "http://127.0.0.1:8080/status", "URL of the nginx stub_status page")
 	f.StringVar(&o.config.Certificate, "certificate", "", "file with the certificate that nginx serves")
 }

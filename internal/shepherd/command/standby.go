@@ -8,6 +8,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
@@ -16,7 +17,7 @@ import (
 type controlFlags struct{ port int }
 
 func (o *controlFlags) addFlags(f *flags) {
-	f.IntVar(&o.port, "control-port", 6340, "loopback port on which the follower takes commands")
+	f.IntVar(&o.port, "control-port", ports.Number(ports.Follower), "loopback port on which the follower takes commands")
 }
 
 func (o *controlFlags) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(o.port)) }

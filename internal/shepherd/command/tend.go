@@ -15,6 +15,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/deadproxy"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/featurecheck"
@@ -48,7 +49,7 @@ func (o *tendOptions) addFlags(f *flags) {
 	f.ownPod(&o.pod)
 	f.StringVar(&o.leaderLease, "leader-lease", "", "Lease of the leader (default: the StatefulSet's name with -tend)")
 	f.StringVar(&o.lease, "lease", "", "Lease of the stop permit, which is created if it is missing (default: the StatefulSet's name with -stop)")
-	f.StringVar(&o.metricsListen, "metrics-listen", ":6338", "address on which to serve metrics")
+	f.StringVar(&o.metricsListen, "metrics-listen", ":"+ports.Metrics, "address on which to serve metrics")
 	f.duration(&o.loop.Interval, "interval", 3*time.Second, "interval between two observations of the cluster")
 	f.IntVar(&o.loop.Confirm, "confirm", 3, "number of consecutive observations required before a change")
 	f.IntVar(&o.settings.Limit, "max-concurrent-transfers", 1, "number of shard transfers in progress at the same time")

@@ -9,6 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
@@ -32,8 +33,8 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.ServerFiles, "server-files", "/qdrant/init", "with --fence-after: directory with the server's log of warnings, and the pipe of its start script")
 	f.StringVar(&o.config.Listen, "listen", watch.DefaultListen, "address on which to serve probes and hooks")
 	f.StringVar(&o.config.MetricsListen, "metrics-listen", watch.DefaultMetricsListen, "address on which to serve metrics")
-	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+wal.Port+"; it needs an API key")
-	f.StringVar(&o.config.ChangesListen, "changes-listen", "", "address on which to tell a standby the ids in the WAL; the proxy expects port "+wal.ChangesPort)
+	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+ports.WAL+"; it needs an API key")
+	f.StringVar(&o.config.ChangesListen, "changes-listen", "", "address on which to tell a standby the ids in the WAL; the proxy expects port "+ports.Changes)
 	o.addLease(f)
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
@@ -72,9 +73,9 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	c.ReadTwoReplicas = peers.ReadTwoReplicas
 	c.MaxWait, c.Grace, c.PermitFor, c.APIWait = explicit(c.MaxWait), explicit(c.Grace), explicit(c.PermitFor), explicit(c.APIWait)
 	c.Certificates.Authorities, c.Certificates.Host, c.Certificates.Dial = peers.CAFile, peers.Host(c.Pod), s.Dial
-	c.Certificates.Ports = []int{6333, 6334}
+	c.Certificates.Ports = []int{ports.Number(ports.REST), ports.Number(ports.GRPC)}
 	if o.tlsPeers {
-		c.Certificates.Ports = append(c.Certificates.Ports, 6335)
+		c.Certificates.Ports = append(c.Certificates.Ports, ports.Number(ports.Peers))
 	}
 	if o.transferLeadership {
 		c.TransferLeadership = func(ctx context.Context, leader, successor clusterapi.PeerID) error {

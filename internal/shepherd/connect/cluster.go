@@ -11,17 +11,13 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/topology"
 )
 
 const (
-	restPort    = "6333"
-	grpcPort    = "6334"
-	p2pPort     = "6335"
-	watchPort   = "6337"
-	metricsPort = "6338"
 	// requestTimeout bounds requests without their own deadline. The server answers the recovery of a shard from a
 	// snapshot only when it is done.
 	requestTimeout = 5 * time.Minute
@@ -54,10 +50,10 @@ type Cluster struct {
 
 // New returns a connection. It sends no request, and does not read the API keys yet.
 func New(c Config) (*Cluster, error) {
-	ownGRPC := &transport{caFile: c.CAFile, dial: throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), grpcPort)), http2: true}
+	ownGRPC := &transport{caFile: c.CAFile, dial: throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), ports.GRPC)), http2: true}
 	transport := &transport{caFile: c.CAFile, dial: c.Dial, keepAlive: c.KeepAlive}
 	if c.OwnPod != "" {
-		transport.dial = throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), restPort))
+		transport.dial = throughLoopback(c.Dial, net.JoinHostPort(c.Host(c.OwnPod), ports.REST))
 	}
 	if err := transport.load(); err != nil && !c.CAPending {
 		return nil, err
@@ -74,16 +70,16 @@ func New(c Config) (*Cluster, error) {
 func (c Config) Host(pod string) string { return pod + "." + c.Domain }
 
 // URL returns the address of the REST API on any host.
-func (c Config) URL(host string) string { return c.Scheme + "://" + net.JoinHostPort(host, restPort) }
+func (c Config) URL(host string) string { return c.Scheme + "://" + net.JoinHostPort(host, ports.REST) }
 
 // SidecarURL returns the address at which the sidecar of a pod serves its metrics and the audit log.
 func (c Config) SidecarURL(pod string) string {
-	return "http://" + net.JoinHostPort(c.Host(pod), metricsPort)
+	return "http://" + net.JoinHostPort(c.Host(pod), ports.Metrics)
 }
 
 // PeerURI returns a function for the address by which peers know the server in a pod, as the server writes it.
 func (c Config) PeerURI(p2pScheme string) func(pod string) string {
-	return func(pod string) string { return p2pScheme + "://" + net.JoinHostPort(c.Host(pod), p2pPort) }
+	return func(pod string) string { return p2pScheme + "://" + net.JoinHostPort(c.Host(pod), ports.Peers) }
 }
 
 // Client returns a client for the server in a pod.
@@ -101,7 +97,7 @@ func (c *Cluster) Targets(n int, pod func(ordinal int) string) (targets []topolo
 
 // SyncVolume has the sidecar of a pod write the changes of its data volume to the device.
 func (c *Cluster) SyncVolume(ctx context.Context, pod string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(c.Host(pod), watchPort)+protocol.SyncPath, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(c.Host(pod), ports.Hooks)+protocol.SyncPath, nil)
 	if err != nil {
 		return fmt.Errorf("syncing the volume of %s: %w", pod, err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
+	"google.golang.org/protobuf/proto"
 )
 
 func TestTheRequestForAHandoverHasThreeFields(t *testing.T) {

@@ -9,41 +9,37 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
+	"github.com/qdrant/go-client/qdrant"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 )
 
 // This file has the sidecar's reads that make its server ask other peers. They must not go over REST. A connection between two peers
 // belongs to the runtime that has opened it, and those of REST end as soon as the server begins to stop. The writes that gRPC still has
 // in flight would then fail on healthy replicas, and the server would acknowledge the next ones alone.
 
-type field = grpcwire.Field
-
-func (c *Cluster) callOwn(ctx context.Context, method string, request ...field) ([]field, error) {
-	return grpcwire.Call(ctx, c.ownGRPC, c.Scheme+"://"+net.JoinHostPort(c.Host(c.OwnPod), grpcPort), method, grpcwire.Encode(request...))
+func (c *Cluster) callOwn(ctx context.Context, method string, request proto.Message) error {
+	return grpcwire.Call(ctx, c.ownGRPC, c.Scheme+"://"+net.JoinHostPort(c.Host(c.OwnPod), ports.GRPC), method, request, &emptypb.Empty{})
 }
-
-const collectionField = 1
 
 // ReadTwoReplicas is that of clusterapi.Client, for the server of the own pod.
 func (c *Cluster) ReadTwoReplicas(ctx context.Context, collection string, shardKeys []json.RawMessage) error {
-	const idsField, payloadField, consistencyField, selectorField = 2, 4, 6, 7
-	const numField, enableField, factorField, keysField = 1, 1, 2, 1
-	request := []field{
-		{Number: collectionField, Bytes: []byte(collection)},
-		{Number: idsField, Bytes: grpcwire.Encode(field{Number: numField})},
-		{Number: payloadField, Bytes: grpcwire.Encode(field{Number: enableField})},
-		{Number: consistencyField, Bytes: grpcwire.Encode(field{Number: factorField, Integer: 2})},
+	request := &qdrant.GetPoints{
+		CollectionName: collection, Ids: []*qdrant.PointId{qdrant.NewIDNum(0)}, WithPayload: qdrant.NewWithPayload(false),
+		ReadConsistency: qdrant.NewReadConsistencyFactor(2),
 	}
-	var keys []field
+	var keys []*qdrant.ShardKey
 	for _, text := range shardKeys {
 		key, err := shardKey(text)
 		if err != nil {
 			return fmt.Errorf("reading two replicas of collection %s: the shard key %s: %w", collection, text, err)
 		}
-		keys = append(keys, field{Number: keysField, Bytes: grpcwire.Encode(key)})
+		keys = append(keys, key)
 	}
 	if len(keys) > 0 {
-		request = append(request, field{Number: selectorField, Bytes: grpcwire.Encode(keys...)})
+		request.ShardKeySelector = &qdrant.ShardKeySelector{ShardKeys: keys}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -51,8 +47,7 @@ func (c *Cluster) ReadTwoReplicas(ctx context.Context, collection string, shardK
 		defer cancel()
 		c.outwaitRefusal(ctx, collection)
 	}()
-	_, err := c.callOwn(ctx, "/qdrant.Points/Get", request...)
-	return err
+	return c.callOwn(ctx, qdrant.Points_Get_FullMethodName, request)
 }
 
 // refusalTime is far more than a server with CPU time needs for a refusal.
@@ -66,19 +61,18 @@ func (c *Cluster) outwaitRefusal(ctx context.Context, collection string) {
 		return
 	}
 	began := time.Now()
-	if _, err := c.callOwn(ctx, "/qdrant.Collections/CollectionClusterInfo", field{Number: collectionField, Bytes: []byte(collection)}); err != nil {
+	if c.callOwn(ctx, qdrant.Collections_CollectionClusterInfo_FullMethodName, &qdrant.CollectionClusterInfoRequest{CollectionName: collection}) != nil {
 		<-ctx.Done()
 		return
 	}
 	_ = wait.Sleep(ctx, time.Since(began))
 }
 
-func shardKey(text json.RawMessage) (field, error) {
-	const keywordField, numberField = 1, 2
+func shardKey(text json.RawMessage) (*qdrant.ShardKey, error) {
 	if number, err := strconv.ParseUint(string(text), 10, 64); err == nil {
-		return field{Number: numberField, Integer: number}, nil
+		return qdrant.NewShardKeyNum(number), nil
 	}
 	var keyword string
 	err := json.Unmarshal(text, &keyword)
-	return field{Number: keywordField, Bytes: []byte(keyword)}, err
+	return qdrant.NewShardKeyKeyword(keyword), err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
@@ -18,7 +19,7 @@ import (
 
 const (
 	// port is the one of clients, which no mesh intercepts on its way out of tend's pod.
-	port = "6333"
+	port = ports.REST
 	// listEvery is also the time after which an eviction is tried again.
 	listEvery = 5 * time.Second
 	reason    = "ProxyEvicted"

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/silence"
 )
@@ -18,7 +19,6 @@ const (
 	inquiredFor = 5 * time.Second
 	// refusalTime is far more than a pod needs to refuse a connection.
 	refusalTime = 50 * time.Millisecond
-	restPort    = "6333"
 )
 
 // Findings are about some peers.
@@ -66,7 +66,7 @@ func (f *Fence) isDown(ctx context.Context, ip string) bool {
 	outcome := func(port string) silence.Outcome {
 		return silence.Probe(ctx, f.options.Dial, []string{net.JoinHostPort(ip, port)})
 	}
-	return ip != "" && outcome(restPort) == silence.Refused && outcome(ports[0]) != silence.Refused
+	return ip != "" && outcome(ports.REST) == silence.Refused && outcome(ports.Metrics) != silence.Refused
 }
 
 // Inquire has the evidence on some pods read for a while, and that on the own one.

@@ -2,13 +2,14 @@ package fence
 
 import (
 	"context"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"net"
 	"time"
 )
 
-// ports are the sidecar's for metrics, and the server's for peers. The second one counts while a sidecar restarts, and where a network
+// probed are the sidecar's for metrics, and the server's for peers. The second one counts while a sidecar restarts, and where a network
 // policy does not admit the first.
-var ports = [...]string{"6338", "6335"}
+var probed = [...]string{ports.Metrics, ports.Peers}
 
 // resolveEvery bounds how long an address counts as a pod's without DNS: another pod may have got it.
 const resolveEvery = 30 * time.Second
@@ -30,7 +31,7 @@ func (p *prober) reach(ctx context.Context, dial Dialer, host, ip string) bool {
 	addresses := []string{p.address}
 	if due := time.Since(p.resolved) >= resolveEvery; due || p.address == "" {
 		addresses, p.resolved = nil, time.Now()
-		for _, port := range ports {
+		for _, port := range probed {
 			addresses = append(addresses, net.JoinHostPort(host, port))
 			if p.ip != "" && !due {
 				addresses = append(addresses, net.JoinHostPort(p.ip, port))
@@ -45,7 +46,7 @@ func (p *prober) reach(ctx context.Context, dial Dialer, host, ip string) bool {
 	for range addresses {
 		address := <-accepted
 		// The sidecar's port is preferred: the server's closes at each restart.
-		if ip, port, err := net.SplitHostPort(address); err == nil && (p.address == "" || port == ports[0]) {
+		if ip, port, err := net.SplitHostPort(address); err == nil && (p.address == "" || port == ports.Metrics) {
 			p.address, p.ip = address, ip
 		}
 	}

@@ -49,8 +49,8 @@ func refusedWish(autoscaler *autoscalingv2.HorizontalPodAutoscaler) int {
 			continue
 		}
 		if found := refusedScale.FindStringSubmatch(condition.Message); found != nil {
-			wish, _ := strconv.Atoi(found[1]) // 0 if it is too large for a number of pods
-			return wish
+			desired, _ := strconv.Atoi(found[1]) // 0 if it is too large for a number of pods
+			return desired
 		}
 	}
 	return 0

@@ -1,11 +1,8 @@
 package proxychecks
 
 import (
-	"context"
 	"net/http"
 	"strings"
-
-	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
 // grpcCodes has the code of gRPC for each status of a refusal.
@@ -20,8 +17,3 @@ var grpcCodes = map[int]string{
 }
 
 func isGRPC(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/qdrant.") }
-
-// call sends a request that has only the name of a collection, and returns the fields of the answer.
-func (c *connection) call(ctx context.Context, method, collection string) ([]grpcwire.Field, error) {
-	return grpcwire.Call(ctx, c, c.url(), method, grpcwire.Encode(grpcwire.Field{Number: collectionField, Bytes: []byte(collection)}))
-}

@@ -9,7 +9,7 @@ import (
 	"path"
 	"strings"
 
-	"google.golang.org/protobuf/encoding/protowire"
+	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
@@ -26,15 +26,15 @@ const (
 	deletion
 	// snapshot creates one of a collection.
 	snapshot
-	// recovery is that of a snapshot, which the request has or names.
-	recovery
+	// restore is that of a snapshot, which the request has or names.
+	restore
 )
 
 // request is what a check needs to know.
 type request struct {
 	kind       kind
 	collection string
-	// replaces is true for a recovery whose snapshot replaces the other replicas, and whose caller waits for it.
+	// replaces is true for a restore whose snapshot replaces the other replicas, and whose caller waits for it.
 	replaces bool
 }
 
@@ -66,7 +66,7 @@ func parse(r *http.Request, body []byte) (request, error) {
 			options.Priority = ""
 			_ = json.Unmarshal(body, &options) // the server refuses what is no JSON
 		}
-		asked.kind = recovery
+		asked.kind = restore
 		asked.replaces = cmp.Or(options.Priority, "snapshot") == "snapshot" && r.URL.Query().Get("wait") != "false"
 	case r.Method == http.MethodPost:
 		asked.kind = snapshot
@@ -74,15 +74,12 @@ func parse(r *http.Request, body []byte) (request, error) {
 	return asked, err
 }
 
-// collectionField is the number of the field with the collection in each request of lib/api/src/grpc/proto.
-const collectionField protowire.Number = 1
-
 var grpcMethods = map[string]kind{
-	"/qdrant.Collections/Update":      update,
-	"/qdrant.Collections/Delete":      deletion,
-	"/qdrant.Points/CreateVectorName": vectorName,
-	"/qdrant.Points/DeleteVectorName": vectorName,
-	"/qdrant.Snapshots/Create":        snapshot,
+	qdrant.Collections_Update_FullMethodName:      update,
+	qdrant.Collections_Delete_FullMethodName:      deletion,
+	qdrant.Points_CreateVectorName_FullMethodName: vectorName,
+	qdrant.Points_DeleteVectorName_FullMethodName: vectorName,
+	qdrant.Snapshots_Create_FullMethodName:        snapshot,
 }
 
 func parseGRPC(r *http.Request, body []byte) (request, error) {
@@ -90,15 +87,8 @@ func parseGRPC(r *http.Request, body []byte) (request, error) {
 	if !known {
 		return request{}, fmt.Errorf("there is no check for %s", r.URL.Path)
 	}
-	fields, err := grpcwire.DecodeFrame(body)
-	if err != nil {
-		return request{}, err
-	}
-	asked := request{kind: needed}
-	for _, f := range fields {
-		if f.Number == collectionField { // the last one counts, as in the server
-			asked.collection = string(f.Bytes)
-		}
-	}
-	return asked, nil
+	// Each of them begins with the collection. Its other fields could take much memory.
+	var first qdrant.CreateSnapshotRequest
+	err := grpcwire.Decode(body, &first)
+	return request{kind: needed, collection: first.GetCollectionName()}, err
 }

@@ -21,12 +21,12 @@ func TestWhichCheckARequestOfRESTNeeds(t *testing.T) {
 		"PUT /collections/c/vectors/recover":                                      {vectorName, "c", false},
 		"DELETE /collections/c/vectors/v":                                         {vectorName, "c", false},
 		"POST /collections/c/snapshots":                                           {snapshot, "c", false},
-		"POST /collections/c/snapshots/upload":                                    {recovery, "c", true},
-		"POST /collections/c/snapshots/%75pload/?priority=snapshot&wait=true":     {recovery, "c", true},
-		"POST /collections/c/snapshots/upload?priority=replica":                   {recovery, "c", false},
-		"POST /collections/c/snapshots/upload?wait=false":                         {recovery, "c", false},
-		`PUT /collections/c/snapshots/recover?priority=replica {"priority":null}`: {recovery, "c", true},
-		`PUT /collections/c/snapshots/recover {"priority":"no_sync"}`:             {recovery, "c", false},
+		"POST /collections/c/snapshots/upload":                                    {restore, "c", true},
+		"POST /collections/c/snapshots/%75pload/?priority=snapshot&wait=true":     {restore, "c", true},
+		"POST /collections/c/snapshots/upload?priority=replica":                   {restore, "c", false},
+		"POST /collections/c/snapshots/upload?wait=false":                         {restore, "c", false},
+		`PUT /collections/c/snapshots/recover?priority=replica {"priority":null}`: {restore, "c", true},
+		`PUT /collections/c/snapshots/recover {"priority":"no_sync"}`:             {restore, "c", false},
 	} {
 		words := append(strings.Fields(text), "")
 		got, err := parse(httptest.NewRequest(words[0], words[1], nil), []byte(words[2]))

@@ -12,7 +12,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// A server answers a recovery once it has proposed the last steps: its own replicas become Active, and the others Dead, which then
+// A server answers a restore once it has proposed the last steps: its own replicas become Active, and the others Dead, which then
 // copy them. It neither waits for those steps nor repeats them. Until they apply, the empty replicas serve.
 
 // stepsTimeout is many times what an election and those steps take.
@@ -21,7 +21,7 @@ const stepsTimeout = 30 * time.Second
 // errLags marks a peer that has yet to see steps that the receiver has seen.
 var errLags = errors.New("lags behind")
 
-// connectToReceiver refuses the recovery of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
+// connectToReceiver refuses the restore of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
 // other replicas only what their clocks lack. Any write advances those, also one that leaves no point, such as a payload index.
 func (c caller) connectToReceiver(ctx context.Context, collection string) (*connection, error) {
 	to, err := c.connect(ctx, c.Snapshots, false, snapshotConnectTimeout)
@@ -31,7 +31,7 @@ func (c caller) connectToReceiver(ctx context.Context, collection string) (*conn
 	exists, err := to.rest().CollectionExists(ctx, collection)
 	if exists {
 		err = refusal{http.StatusConflict, fmt.Sprintf("collection %s exists, and nothing was changed, because a snapshot over it can reach only "+
-			"one replica: recover it under another name, or stop the writers and delete the collection first", collection)}
+			"one replica: restore it under another name, or stop the writers and delete the collection first", collection)}
 	}
 	if err != nil {
 		to.close()
@@ -40,14 +40,14 @@ func (c caller) connectToReceiver(ctx context.Context, collection string) (*conn
 	return to, nil
 }
 
-// awaitRecovered returns nil once no replica without the snapshot serves.
-func (c caller) awaitRecovered(ctx context.Context, receiver *connection, collection string) error {
+// awaitRestored returns nil once no replica without the snapshot serves.
+func (c caller) awaitRestored(ctx context.Context, receiver *connection, collection string) error {
 	ctx, cancel := context.WithTimeout(ctx, stepsTimeout)
 	defer cancel()
 	cluster, err := receiver.rest().Cluster(ctx)
 	if err == nil {
 		err = wait.Until(ctx, "its last steps", wait.Options{Every: 10 * lookEvery}, func(ctx context.Context) error {
-			return c.recovered(ctx, receiver, cluster, collection)
+			return c.restored(ctx, receiver, cluster, collection)
 		})
 	}
 	if known, is := errors.AsType[refusal](err); is {
@@ -55,22 +55,22 @@ func (c caller) awaitRecovered(ctx context.Context, receiver *connection, collec
 	}
 	switch {
 	case errors.Is(err, errLags):
-		return refusal{http.StatusInternalServerError, fmt.Sprintf("collection %s is recovered, but a server may still answer without its points (%v): "+
+		return refusal{http.StatusInternalServerError, fmt.Sprintf("collection %s is restored, but a server may still answer without its points (%v): "+
 			"use it when `kubectl shepherd status` shows no problem", collection, err)}
 	case err != nil:
-		return refusal{http.StatusInternalServerError, fmt.Sprintf("the recovery of collection %s has not finished, and it may answer without "+
+		return refusal{http.StatusInternalServerError, fmt.Sprintf("the restore of collection %s has not finished, and it may answer without "+
 			"its points (%v): delete the collection, and send the snapshot again", collection, err)}
 	}
 	return nil
 }
 
-func (c caller) recovered(ctx context.Context, receiver *connection, cluster clusterapi.Cluster, collection string) error {
+func (c caller) restored(ctx context.Context, receiver *connection, cluster clusterapi.Cluster, collection string) error {
 	own, err := receiver.rest().CollectionCluster(ctx, collection)
 	switch {
 	case err != nil:
 		return err
 	case len(own.Replicas) == 0:
-		return wait.Permanent(refusal{http.StatusConflict, fmt.Sprintf("collection %s was created without points, because a recovery creates no shard "+
+		return wait.Permanent(refusal{http.StatusConflict, fmt.Sprintf("collection %s was created without points, because a restore creates no shard "+
 			"keys: create them as they were, and %s with the snapshot", collection, skip)})
 	case len(cluster.Peers) < 2 && !slices.ContainsFunc(own.Replicas, isInactive):
 		return nil

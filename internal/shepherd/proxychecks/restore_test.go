@@ -9,7 +9,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-func TestWhenARecoveryServesOnlyTheSnapshot(t *testing.T) {
+func TestWhenARestoreServesOnlyTheSnapshot(t *testing.T) {
 	t.Parallel()
 	const active, dead, manual, silent = clusterapi.Active, clusterapi.Dead, clusterapi.ManualRecovery, -1
 	type replica struct {

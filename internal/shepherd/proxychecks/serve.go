@@ -1,6 +1,6 @@
 // Package proxychecks runs beside the proxy's nginx, and looks at the cluster before the few requests that Qdrant would answer
-// with success and wrong data: a snapshot that lacks shards, and a snapshot that is recovered over a collection. It holds the
-// answer to a recovery, and to the update or delete of a collection, until all servers agree with it. It has no API key, and asks the servers with the credentials of the caller.
+// with success and wrong data: a snapshot that lacks shards, and a snapshot that is restored over a collection. It holds the
+// answer to a restore, and to the update or delete of a collection, until all servers agree with it. It has no API key, and asks the servers with the credentials of the caller.
 package proxychecks
 
 import (
@@ -107,7 +107,7 @@ func (c caller) check(ctx context.Context, asked request, grpc bool) (*connectio
 	switch asked.kind {
 	case snapshot:
 		return c.connectToAllShards(ctx, asked.collection, grpc)
-	case recovery:
+	case restore:
 		return c.connectToReceiver(ctx, asked.collection)
 	case update, vectorName:
 		if err := c.requireSafePeers(ctx); err != nil {
@@ -140,7 +140,7 @@ func (c caller) hold(ctx context.Context, asked request, to *connection, answer 
 		return err
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(text))
-	return c.awaitRecovered(ctx, to, asked.collection)
+	return c.awaitRestored(ctx, to, asked.collection)
 }
 
 // requireSafePeers refuses a change during the upgrade from Qdrant 1.19.0, in which the proxy is replaced before the servers.

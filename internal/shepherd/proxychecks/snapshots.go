@@ -4,9 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 
-	"google.golang.org/protobuf/encoding/protowire"
+	"github.com/qdrant/go-client/qdrant"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
@@ -16,7 +15,7 @@ import (
 type shards struct{ all, active int }
 
 // connectToAllShards returns a connection to the server for snapshots, unless its snapshot would lack shards. A snapshot has only
-// the replicas of that server, and a recovery skips what is missing. The request must use the connection of the check, because
+// the replicas of that server, and a restore skips what is missing. The request must use the connection of the check, because
 // the next one may lead to another server.
 func (c caller) connectToAllShards(ctx context.Context, collection string, grpc bool) (*connection, error) {
 	to, err := c.connect(ctx, c.Snapshots, grpc, snapshotConnectTimeout)
@@ -52,27 +51,15 @@ func shardsOverREST(ctx context.Context, to *connection, collection string) (sha
 	return has, err
 }
 
-func shardsOverGRPC(ctx context.Context, to *connection, collection string) (has shards, err error) {
-	// CollectionClusterInfoResponse and LocalShardInfo in collections.proto. Active is the state 0.
-	const shardCountField, localShardsField, stateField protowire.Number = 2, 3, 3
-	view, err := to.call(ctx, "/qdrant.Collections/CollectionClusterInfo", collection)
-	if err != nil {
-		return shards{}, err
-	}
-	for _, f := range view {
-		if f.Number == shardCountField {
-			has.all = int(f.Integer) //nolint:gosec // the ids of shards have 32 bits
-		}
-		if f.Number != localShardsField {
-			continue
-		}
-		replica, err := grpcwire.Decode(f.Bytes)
-		if err != nil {
-			return shards{}, err
-		}
-		if !slices.ContainsFunc(replica, func(f grpcwire.Field) bool { return f.Number == stateField && f.Integer != 0 }) {
+func shardsOverGRPC(ctx context.Context, to *connection, collection string) (shards, error) {
+	var view qdrant.CollectionClusterInfoResponse
+	request := &qdrant.CollectionClusterInfoRequest{CollectionName: collection}
+	err := grpcwire.Call(ctx, to, to.url(), qdrant.Collections_CollectionClusterInfo_FullMethodName, request, &view)
+	has := shards{all: int(view.GetShardCount())} //nolint:gosec // the ids of shards have 32 bits
+	for _, replica := range view.GetLocalShards() {
+		if replica.GetState() == qdrant.ReplicaState_Active {
 			has.active++
 		}
 	}
-	return has, nil
+	return has, err
 }

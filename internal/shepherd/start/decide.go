@@ -49,8 +49,8 @@ var table = []row{
 		why: func(s Situation) string { return s.WrongVersion },
 	},
 	{
-		name: "a restored volume that does not fit", when: []condition{reached, restored, misfits}, then: protocol.WaitRestore,
-		why: misfit,
+		name: "a restored volume that does not fit", when: []condition{reached, restored, doesNotFit}, then: protocol.WaitRestore,
+		why: mismatch,
 	},
 	{
 		name: "a restored volume", when: []condition{reached, restored}, then: protocol.Restore,

@@ -75,9 +75,9 @@ func everySituation(yield func(Situation)) {
 			yield(s)
 		}
 	}
-	fitting, misfitting, unmarked := restoredSituation(), restoredSituation(), restoredSituation()
-	misfitting.Replicas, unmarked.Claim.Restored = 1, nil
-	for _, s := range []Situation{fitting, misfitting, unmarked} {
+	fitting, unfitting, unmarked := restoredSituation(), restoredSituation(), restoredSituation()
+	unfitting.Replicas, unmarked.Claim.Restored = 1, nil
+	for _, s := range []Situation{fitting, unfitting, unmarked} {
 		yield(s)
 	}
 	// With a hold nothing else matters, and with one of the others little else.

@@ -24,11 +24,11 @@ func restored(s Situation) bool {
 	return s.Claim.Restored != nil && s.Claim.Restored.ID != s.Volume.Restored
 }
 
-func misfits(s Situation) bool { return misfit(s) != "" }
+func doesNotFit(s Situation) bool { return mismatch(s) != "" }
 
-// misfit returns why a restored volume must not be adapted, or "". Each pod adapts its volume alone, so the results agree
+// mismatch returns why a restored volume must not be adapted, or "". Each pod adapts its volume alone, so the results agree
 // only if all volumes are from the same moment of the consensus.
-func misfit(s Situation) string {
+func mismatch(s Situation) string {
 	r, state := s.Claim.Restored, s.Volume.State
 	again := ": delete the claims of all pods, and restore them again"
 	// A release without shepherd leaves the annotation on its claims.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 )
@@ -28,13 +29,6 @@ type Certificates struct {
 	Restart bool
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
 }
-
-const (
-	// restPort reads a renewed certificate by itself.
-	restPort = 6333
-	// peerPort asks its callers for a certificate.
-	peerPort = 6335
-)
 
 // reported is the last report on the certificates.
 type reported struct {
@@ -99,11 +93,11 @@ func (c Certificates) report(ctx context.Context, shared string, now time.Time) 
 		}
 		r.Ports = append(r.Ports, files.Describe(port, served))
 	}
-	old := func(p certs.Port) bool { return p.Outdated && p.Port != restPort }
+	old := func(p certs.Port) bool { return p.Outdated && p.Port != ports.Number(ports.REST) } // which reads a renewed one by itself
 	if !slices.ContainsFunc(r.Ports, old) && len(r.Trusts) == len(files.Authorities) {
 		return r, nil
 	}
-	r.Problem = files.Unfit(c.Host, slices.Contains(c.Ports, peerPort), now)
+	r.Problem = files.Unfit(c.Host, slices.Contains(c.Ports, ports.Number(ports.Peers)), now)
 	r.Restart = c.Restart && r.Problem == ""
 	return r, nil
 }
@@ -119,7 +113,7 @@ func (c Certificates) trusted(shared string) ([]string, error) {
 		return nil, err
 	}
 	list, file := certs.Fingerprints(authorities), filepath.Join(shared, trustedFile)
-	if !slices.Contains(c.Ports, peerPort) {
+	if !slices.Contains(c.Ports, ports.Number(ports.Peers)) {
 		return list, nil
 	}
 	before, err := os.ReadFile(file)

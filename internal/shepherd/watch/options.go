@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/fence"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
@@ -111,8 +112,8 @@ type Options struct {
 
 // Defaults of Options.
 const (
-	DefaultListen        = ":6337"
-	DefaultMetricsListen = ":6338"
+	DefaultListen        = ":" + ports.Hooks
+	DefaultMetricsListen = ":" + ports.Metrics
 	DefaultMaxWait       = 30 * time.Minute
 	DefaultGrace         = time.Hour
 	DefaultPermitFor     = 10 * time.Minute

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 )
 
@@ -136,19 +137,19 @@ func ours(ctx context.Context, pid int, directory string) bool {
 
 // commandLine returns the command line of a process, or "" if it has ended.
 func commandLine(ctx context.Context, pid int) string {
-	// A process has no arguments between its start and its first instruction, and none after its end until its parent
-	// waits for it.
-	for range 10 {
-		content, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-		if err != nil {
-			break
+	if system, err := procfs.NewDefaultFS(); err == nil {
+		// A process has no arguments between its start and its first instruction, and none after its end until its parent
+		// waits for it.
+		for range 10 {
+			process, err := system.Proc(pid)
+			if err != nil {
+				break
+			}
+			if arguments, _ := process.CmdLine(); len(arguments) > 0 {
+				return strings.Join(arguments, " ")
+			}
+			time.Sleep(10 * time.Millisecond)
 		}
-		if len(content) > 0 {
-			return strings.ReplaceAll(string(content), "\x00", " ")
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	if _, err := os.Stat("/proc/self/cmdline"); err == nil {
 		return ""
 	}
 	out, err := exec.CommandContext(ctx, "ps", "-ww", "-o", "args=", "-p", strconv.Itoa(pid)).Output()
