@@ -26,6 +26,7 @@ type properties[T any] struct {
 	shards         uint32        // of the collection, or of each shard key
 	ef             uint64        // the maximum of a search; 0 means no limit
 	timeout        time.Duration // the maximum that a read may request; 0 means no limit
+	hits           uint32        // the maximum of a search; 0 means no limit
 	page           uint32        // the maximum of a scroll; 0 means no limit
 	vectors        map[string]*qdrant.VectorParams
 	tuning         map[string]SearchParams // by vector
@@ -43,7 +44,7 @@ func (c *Collection[T]) propertiesOf(info *qdrant.CollectionInfo) *properties[T]
 	p.requiresTenant = strictmode.RequiresTenant(info)
 	if strict := info.GetConfig().GetStrictModeConfig(); strict.GetEnabled() {
 		p.ef, p.timeout = uint64(strict.GetSearchMaxHnswEf()), time.Duration(strict.GetMaxTimeout())*time.Second
-		p.page = strict.GetMaxQueryLimit()
+		p.hits, p.page = strict.GetMaxQueryLimit(), strict.GetMaxQueryLimit()
 		if rate := strict.GetReadRateLimit(); rate > 0 { // each point counts, and a call waits only some seconds for its turn
 			p.page = uint32(strictmode.Within(max(1, int(rate)/10), p.page))
 		}
@@ -61,13 +62,15 @@ func (c *Collection[T]) changed(ctx context.Context, used *properties[T]) bool {
 	if now := c.server.Load(); !maps.Equal(used.sizes, now.sizes) {
 		return true // another call has read them
 	}
-	info, err := c.db.Raw().GetCollectionInfo(ctx, c.name)
-	if err != nil {
-		return false // the first error is the one that tells
+	return !maps.Equal(used.sizes, c.reread(ctx).sizes)
+}
+
+// reread returns the present properties after a call has failed, or the known ones: the first error is the one that tells.
+func (c *Collection[T]) reread(ctx context.Context) *properties[T] {
+	if info, err := c.db.Raw().GetCollectionInfo(ctx, c.name); err == nil {
+		c.server.Store(c.propertiesOf(info))
 	}
-	now := c.propertiesOf(info)
-	c.server.Store(now)
-	return !maps.Equal(used.sizes, now.sizes)
+	return c.server.Load()
 }
 
 // serverTimeout is the time that a server spends on a read without a timeout (DEFAULT_SEARCH_TIMEOUT,

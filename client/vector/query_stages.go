@@ -261,14 +261,3 @@ func limitOf(limit *uint64) uint64 {
 	}
 	return *limit
 }
-
-// checkGroups refuses a search in groups that needs the hits of several shards. No stage can serve it, because the server
-// repeats its prefetches until the groups are full.
-func (c *Collection[T]) checkGroups(r *qdrant.QueryPoints) error {
-	server := c.server.Load()
-	oneShard := server.shards == 1 && (!server.customSharding || len(r.GetShardKeySelector().GetShardKeys()) == 1)
-	if oneShard || r.GetQuery().GetNearestWithMmr() == nil && !slices.ContainsFunc(r.GetPrefetch(), needsAllShards) {
-		return nil
-	}
-	return invalidf("groups of Diverse, or of a Fuse inside Fetch, are right only on one shard: group the hits of Search yourself")
-}

@@ -157,17 +157,6 @@ func TestThreeShardsGiveWhatOneGives(t *testing.T) {
 		require.NoError(t, err)
 		assertSameHits(t, want, got)
 	})
-	t.Run("groups", func(t *testing.T) {
-		query := boosted(Fetch(fusionOf(near, 20)))
-		_, err := three.SearchGroups(t.Context(), query, "desk", 2)
-		require.ErrorIs(t, err, ErrInvalid)
-		groups, err := one.SearchGroups(t.Context(), query, "desk", 2)
-		require.NoError(t, err)
-		assert.Len(t, groups, 3)
-		groups, err = three.SearchGroups(t.Context(), fusionOf(near, 20), "desk", 2)
-		require.NoError(t, err)
-		assert.Len(t, groups, 3)
-	})
 }
 
 // BenchmarkSecondRequest reports how many times as long a call takes as the one request that the server would get wrong.

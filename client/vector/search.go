@@ -9,7 +9,6 @@ import (
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -80,67 +79,6 @@ func (c *Collection[T]) SearchBatch(ctx context.Context, requests ...Request) ([
 	for i, result := range results {
 		if found[i], err = c.hits(act, result); err != nil {
 			return nil, err
-		}
-	}
-	return found, nil
-}
-
-// Group is a group of documents with the same value in a payload field.
-type Group[T any] struct {
-	// Value is a string or an int64.
-	Value any
-	Hits  []Hit[T]
-	// Lookup is the payload of the point with the id Value in the collection of WithLookup; nil without WithLookup
-	// or if there is no such point.
-	Lookup map[string]any
-}
-
-// SearchGroups returns the best groups of documents by the value of a payload field, which must contain keywords or
-// integers: for example the document that a chunk of text belongs to. Limit is the number of groups, 10 by default.
-// size is the number of documents in each group.
-func (c *Collection[T]) SearchGroups(ctx context.Context, query Query, field string, size int, options ...Option) ([]Group[T], error) {
-	act := fmt.Sprintf("searching collection %s by %s", c.name, field)
-	if err := c.fits(usedFields{names: []string{field}}); err != nil {
-		return nil, fmt.Errorf("%s: %w", act, err)
-	}
-	search, err := c.search(ctx, query, options, inGroups)
-	if err == nil {
-		err = c.checkGroups(search)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", act, err)
-	}
-	request, err := groupRequest(search, field, size, options...)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", act, err)
-	}
-	request.Filter = c.withinRaw(request.GetFilter()) // RawGroups may have changed it
-	if c.tenant != nil && request.GetWithLookup() != nil {
-		return nil, fmt.Errorf("%s: %w", act, invalidf("WithLookup is not allowed in a collection limited to a tenant"))
-	}
-	ctx, request.Timeout = c.patient(ctx, request.Timeout)
-	groups, err := c.db.Raw().QueryGroups(ctx, request)
-	if err != nil {
-		return nil, wrap(act, err)
-	}
-	found := make([]Group[T], len(groups))
-	for i, g := range groups {
-		switch id := g.GetId().GetKind().(type) {
-		case *qdrant.GroupId_StringValue:
-			found[i].Value = id.StringValue
-		case *qdrant.GroupId_IntegerValue:
-			found[i].Value = id.IntegerValue
-		case *qdrant.GroupId_UnsignedValue:
-			found[i].Value = int64(id.UnsignedValue)
-		}
-		if found[i].Hits, err = c.hits(act, g.GetHits()); err != nil {
-			return nil, err
-		}
-		if lookup := g.GetLookup(); lookup != nil {
-			found[i].Lookup = make(map[string]any, len(lookup.GetPayload()))
-			for field, value := range lookup.GetPayload() {
-				found[i].Lookup[field] = jsonvalue.Of(value)
-			}
 		}
 	}
 	return found, nil
