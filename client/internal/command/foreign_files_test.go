@@ -30,3 +30,24 @@ func TestFilesOfOtherProgramsKeepTheirValues(t *testing.T) {
 	writeText(t, "old.jsonl", `{"id": 1, "text": "a", "embedding": [`+strings.Repeat("0.5,", 99)+`0.5]}`)
 	assert.Contains(t, s.line("load old.jsonl --collection e --embed text --embed-model m --embed-url "+serveHashes(t, 0, strings.ToLower)), "looks like a vector of 100")
 }
+
+func TestLoadStoresNoOtherNumbersAsVectors(t *testing.T) {
+	s := startInProcess(t)
+	writeText(t, "faces.csv", "0.5,0.25,0.75,1\n0.25,1.5,0.5,1\n0.75,0.5,1.25,2\n")
+	s.refuses("load faces.csv --collection faces", "--payload 3")
+	s.line("load faces.csv --collection faces --distance dot --payload 3")
+	assert.Contains(t, s.does("export", "faces", "-"), `{"3":2,"id":2,"vector":[0.75,0.5,1.25]}`)
+
+	s.line("load faces.csv --collection whole --distance dot --vector-column *")
+	s.line("export whole whole.npy --no-payload")
+	s.refuses("load whole.npy --collection again --settings none", "column 3 of the array")
+	s.line("load whole.npy --collection again")
+	assert.Contains(t, s.does("export", "again", "-"), "[0.75,0.5,1.25,2]")
+
+	writeText(t, "hotels.jsonl", `{"id": 1, "location": [8.5, 47.25]}`)
+	s.refuses("load hotels.jsonl --collection hotels", "--vector-column location")
+	writeText(t, "words.vec", "2 2\ncat 0.5 0.25 \ndog 1.5 0.75 \n")
+	s.refuses("load words.vec --collection words", "--id-column 0 --name-ids")
+	s.line("load words.vec --collection words --distance dot --id-column 0 --name-ids")
+	assert.Contains(t, s.does("export", "words", "-"), "[1.5,0.75]")
+}

@@ -64,7 +64,7 @@ func (l *load) define(f *commandline.Set) {
 	f.StringVar(&l.shardKey, "shard-key", "", `shard key of the rows without one; 7 is a number, and '"7"' a word`)
 	f.StringVar(&l.format, "format", "", vectorfile.FormatNames+"; by default from the name or the content")
 	f.StringVar(&l.file.IDColumn, "id-column", "id", "column of the IDs")
-	f.StringVar(&l.file.VectorColumn, "vector-column", "vector", "column of the vectors; by default vector, or the only list of numbers; 'e*' names a column for each dimension")
+	f.StringVar(&l.file.VectorColumn, "vector-column", "vector", "column of the vectors; by default vector, or the only one that can be; 'e*' names a column for each dimension, and '*' all numbered columns, except those of --id-column and --payload")
 	f.StringSliceVar(&l.types, "type", nil, "CSV and partitions: types of columns, as COLUMN:TYPE with text, integer, float, bool or json, which parses text in every format; by default that of the index, or of the stored points, or a guess")
 	f.StringVar(&l.dialect, "csv-dialect", "auto", "auto, quoted, unquoted, postgresql (t, f and arrays) or postgresql-text (also backslash escapes)")
 	f.IntVar(&l.maxRowMiB, "max-row-mib", vectorfile.DefaultMaxRow>>20, "MiB of memory that a decoded row may take")
@@ -188,6 +188,7 @@ func (l *load) open(s *settings, args, paths []string, exported *settingsFile) (
 		o.MaxRow = min(columns.MaxRowMiB, mostRowMiB) << 20
 	}
 	o.NameIDs = o.NameIDs || exported != nil
+	o.OnlyVectors = exported != nil
 	o.TextColumn = l.embedding.field
 	o.Note = s.noteOnce
 	if slices.Contains(paths, l.badRowsFile) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"strconv"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -72,6 +73,21 @@ func numberID(first uint64, row int64) (vector.ID, error) {
 // wholeFloat is how pandas writes the integers of a column that had a gap. With more digits, they may be rounded.
 var wholeFloat = regexp.MustCompile(`^\d{1,15}\.0$`)
 
+// printedFloat is how numpy.savetxt writes every number.
+var printedFloat = regexp.MustCompile(`^\d{1,15}\.(\d+)(?:[eE]\+(\d\d))?$`)
+
+// printedID reads a whole number that is printed as a float with all its digits. The point in 1.000 may separate thousands.
+func printedID(text string) (vector.ID, bool) {
+	parts := printedFloat.FindStringSubmatch(text)
+	if parts == nil || groupedCell.MatchString(text) {
+		return vector.ID{}, false
+	}
+	exponent, _ := strconv.Atoi(parts[2]) // 0 without one
+	x, _ := strconv.ParseFloat(text, 64)  // the pattern has checked it
+	exact := exponent <= len(parts[1]) && x == math.Trunc(x) && x < 1<<53
+	return vector.Num(uint64(x)), exact
+}
+
 // textID reads an id that a file has as text. named says that the id was made of the text.
 func textID(text string, names bool) (id vector.ID, named bool, err error) {
 	id, err = vector.ParseID(text)
@@ -82,9 +98,11 @@ func textID(text string, names bool) (id vector.ID, named bool, err error) {
 		return vector.ID{}, false, errors.New("the id is empty")
 	case names:
 		return vector.NameID(text), true, nil
-	case wholeFloat.MatchString(text):
-		return textID(text[:len(text)-2], false)
-	case len(text) > 64:
+	}
+	if id, is := printedID(text); is {
+		return id, false, nil
+	}
+	if len(text) > 64 {
 		text = text[:64] + "…"
 	}
 	return vector.ID{}, false, fmt.Errorf("the id %q is neither a number nor a UUID; --name-ids turns names into UUIDs", text)

@@ -3,7 +3,6 @@ package vectorfile
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -32,6 +31,11 @@ type csvHeader struct {
 	// written is the header as the file has it, or nil if there is none. names are the columns.
 	written []rawCell
 	names   []string
+	// labels are the columns of text in a file without a header. plain says that quotation marks in them are text.
+	labels []string
+	plain  bool
+	// spacedRow says that the first row of such a file has a space after each delimiter.
+	spacedRow bool
 	// The rows begin after so many bytes and lines, and titles is the number of lines with text before the header.
 	offset, lines, titles int
 }
@@ -39,9 +43,15 @@ type csvHeader struct {
 // maxTitleLines is how many lines may come before the header.
 const maxTitleLines = 20
 
+// delimiters are those of a file with a header.
+const delimiters = ",;\t|"
+
 // findHeader takes the first line with the most of the columns that are looked for. If no line has any, it takes the
 // widest before the first vector.
 func findHeader(head []byte, o Options) (csvHeader, error) {
+	if words, is := asWordVectors(head); is {
+		return words, words.checkLabels("it is in the text format of word2vec", o)
+	}
 	search := headerSearch{wanted: []string{cmp.Or(o.TextColumn, o.VectorColumn, "vector")}, widest: map[byte]int{}}
 	if !o.Number {
 		search.wanted = append(search.wanted, cmp.Or(o.IDColumn, "id"))
@@ -53,23 +63,19 @@ func findHeader(head []byte, o Options) (csvHeader, error) {
 		if length == 0 || beginsRowWithVector(line, rest) {
 			break
 		}
-		if matrix, is := asMatrix(at, string(line)); is && search.width == 0 {
-			return matrix, checkFirstColumn(rest, matrix.delimiter)
+		if headless, is, err := search.headless(head, at, string(line), o); is {
+			return headless, err
 		}
-		if !isComment(line) || !hasMatrixNext(rest[length:]) {
+		if !isComment(line) || !hasMatrixNext(rest[length:], o) {
 			search.consider(at, rest)
 		}
 		at.offset += length
 		at.lines++
-		if len(bytes.Trim(line, " ,;\t|")) > 0 {
+		if len(bytes.Trim(line, " "+delimiters)) > 0 {
 			at.titles++
 		}
 	}
-	if search.width == 0 {
-		return at, errors.New("it has no header; add a first line with the names of the columns, such as id,vector")
-	}
-	search.best.restoreCase(search.wanted, o)
-	return search.best, nil
+	return search.result(head, o)
 }
 
 // headerSearch compares the first lines of a file, with each delimiter.
@@ -82,17 +88,53 @@ type headerSearch struct {
 	widest map[byte]int
 }
 
+// headless recognizes the first line of a file that has no header. Labelled rows may follow a title.
+func (s *headerSearch) headless(head []byte, at csvHeader, line string, o Options) (h csvHeader, is bool, err error) {
+	if matrix, is := asMatrix(at, line); is && s.width == 0 {
+		return matrix, true, checkFirstColumn(head[at.offset:], matrix.delimiter, o)
+	}
+	if s.found > 0 || s.width > 1 || s.width == 1 && namesVector(s.best.names[0]) {
+		return h, false, nil
+	}
+	h, is = asLabelled(head, at, s.wanted)
+	return h, is, h.checkLabels("it has no header", o)
+}
+
+// result returns the best line, unless that is a row.
+func (s *headerSearch) result(head []byte, o Options) (csvHeader, error) {
+	if s.width == 0 {
+		return s.best, errNoHeader
+	}
+	if s.found == 0 {
+		if header, found := headerAboveNumbers(head, s.best); found {
+			s.best = header
+		} else if err := s.best.checkIsNoRow(); err != nil {
+			return s.best, err
+		}
+	}
+	s.best.restoreCase(s.wanted, o)
+	return s.best, nil
+}
+
+// next returns the header that the row at a place would be. rest begins with that row.
+func (h csvHeader) next(rest []byte, split *splitter) (csvHeader, bool) {
+	length, row, _ := split.split(rest, true) // a title need not be CSV
+	if length == 0 {
+		return h, false
+	}
+	header := csvHeader{delimiter: split.delimiter, offset: h.offset + length, lines: h.lines + 1 + lineBreaks(string(row)), titles: h.titles}
+	header.written = split.appendCells(nil, string(row))
+	header.names = respellDimensions(namesOf(header.written))
+	return header, true
+}
+
 // consider tries the row that rest begins with.
 func (s *headerSearch) consider(at csvHeader, rest []byte) {
-	for _, delimiter := range []byte(",;\t|") {
-		split := splitter{delimiter: delimiter}
-		length, row, _ := split.split(rest, true) // a title need not be CSV
-		if length == 0 {
+	for _, delimiter := range []byte(delimiters) {
+		header, ok := at.next(rest, &splitter{delimiter: delimiter})
+		if !ok {
 			continue
 		}
-		header := csvHeader{delimiter: delimiter, offset: at.offset + length, lines: at.lines + 1 + lineBreaks(string(row)), titles: at.titles}
-		header.written = split.appendCells(nil, string(row))
-		header.names = respellDimensions(namesOf(header.written))
 		found := len(slices.DeleteFunc(slices.Clone(s.wanted), func(name string) bool { return find(header.names, name) == "" }))
 		width := widthOf(header.written)
 		// A title is narrower than the header. After a line that is as wide, one wanted name may just be a value.
@@ -121,13 +163,13 @@ func beginsRowWithVector(line, rest []byte) bool {
 	if vectorStart.Match(line) {
 		return true
 	}
-	return slices.ContainsFunc([]byte(",;\t|"), func(delimiter byte) bool {
+	return slices.ContainsFunc([]byte(delimiters), func(delimiter byte) bool {
 		_, row, err := (&splitter{delimiter: delimiter}).split(rest, true)
 		return err == nil && vectorStart.Match(row)
 	})
 }
 
-var vectorStart = regexp.MustCompile(`(^|[,;\t|])\s*"?[\[{(]\s*(np\.|-?\.?\d)`)
+var vectorStart = regexp.MustCompile(`(^|[,;\t|])\s*"?[\[{(]\s*(np\.|['"]*-?\.?\d)`)
 
 func unnamedColumn(i int) string { return fmt.Sprint("column_", i+1) }
 
@@ -140,7 +182,7 @@ func namesOf(header []rawCell) (names []string) {
 
 // isSpaced reports whether a space follows each delimiter of the header, and so belongs to the delimiter.
 func (h csvHeader) isSpaced() bool {
-	return len(h.written) > 1 && !slices.ContainsFunc(h.written[1:], func(c rawCell) bool { return !strings.HasPrefix(c.text, " ") })
+	return h.spacedRow || len(h.written) > 1 && !slices.ContainsFunc(h.written[1:], func(c rawCell) bool { return !strings.HasPrefix(c.text, " ") })
 }
 
 // quotesSparingly reports whether the writer quotes only where it must. Its "" is then an empty text, and not null.

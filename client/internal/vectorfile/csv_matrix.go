@@ -56,8 +56,12 @@ func respellDimensions(names []string) []string {
 
 func hasFraction(numbers string) bool { return strings.ContainsAny(numbers, ".eE") }
 
-// checkFirstColumn refuses a matrix whose first column may be ids or labels, which would become a dimension.
-func checkFirstColumn(head []byte, delimiter byte) error {
+// checkFirstColumn refuses a matrix whose first column may be ids or labels, which would become a dimension, unless a
+// flag decides. Among integer vectors, the values need not tell.
+func checkFirstColumn(head []byte, delimiter byte, o Options) error {
+	if o.VectorColumn == allColumns || o.namesColumn("0") {
+		return nil
+	}
 	for line := range linesOf(head) {
 		first, _, _ := strings.Cut(string(line), string(delimiter))
 		if _, err := numberInCell(first); err == nil && hasFraction(first) {
@@ -65,7 +69,7 @@ func checkFirstColumn(head []byte, delimiter byte) error {
 		}
 	}
 	return errors.New("it has no header, and its first column has only integers, which can be IDs or a dimension; " +
-		"add a first line with the names of the columns, such as id,0,1,2 or 0,1,2,3")
+		"load that column as IDs with --id-column 0, as payload with --payload 0, or as a dimension with --vector-column '*'")
 }
 
 // spreadsheetError is a cell such as #N/A or #DIV/0!. Its row must not pass for a comment, or all later rows would get other IDs.
@@ -76,11 +80,11 @@ func isComment(line []byte) bool {
 }
 
 // hasMatrixNext reports whether a matrix follows the comments at the start of some text.
-func hasMatrixNext(rest []byte) bool {
+func hasMatrixNext(rest []byte, o Options) bool {
 	for line := range linesOf(rest) {
 		if !isComment(line) {
 			matrix, is := asMatrix(csvHeader{}, string(bytes.TrimSpace(line)))
-			return is && checkFirstColumn(rest, matrix.delimiter) == nil
+			return is && checkFirstColumn(rest, matrix.delimiter, o) == nil
 		}
 	}
 	return false

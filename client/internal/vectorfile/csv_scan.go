@@ -35,7 +35,7 @@ func (f *csvFile) scan(name string) error {
 		return errNotUTF8
 	}
 	f.escapes = f.options.Dialect == PostgreSQLText
-	f.unquoted = f.escapes || f.options.Dialect == Unquoted
+	f.unquoted = f.escapes || f.options.Dialect == Unquoted || f.plain
 	found, err := f.scanRows()
 	if f.detectsQuoting() {
 		found, err = f.rescanTSV(found, err)
@@ -145,8 +145,25 @@ func (s *csvScan) findVectors() {
 	for i, name := range s.file.names {
 		text, _ := s.textAt(i)
 		v, err := denseOf(text)
-		isCandidate := err == nil && len(v) > 0 && !slices.Contains(o.Payload, name)
+		isCandidate := err == nil && len(v) > 0 && !isBare(text) && !slices.Contains(o.Payload, name)
 		s.isVector = append(s.isVector, name == named || guesses && isCandidate)
+	}
+	// With other delimiters, the kinds of the cells tell whether a comma is a decimal one.
+	if guesses && (s.delimiter == ',' || s.delimiter == ' ') {
+		s.findDimensions()
+	}
+}
+
+// findDimensions marks the numbers in a group of columns that the layout will take as the vector, or refuse.
+func (s *csvScan) findDimensions() {
+	l := layout{options: s.file.options, id: find(s.file.names, s.file.options.IDColumn)}
+	l.setDimensions(slices.Concat(slices.Collect(maps.Values(l.dimensionGroups(s.file.names)))...))
+	for i, name := range s.file.names {
+		text, _ := s.textAt(i)
+		if l.isDimension(name) && kindOf(strings.TrimSpace(text), s.delimiter).has(numberCells) {
+			s.isVector[i] = true
+			s.bareNumbers = s.bareNumbers || !s.cells[i].quoted
+		}
 	}
 }
 
@@ -281,7 +298,7 @@ func (s *csvScan) noteForm(note func(string, ...any)) {
 	if f.titles > 0 {
 		note("skipping the title above the rows, which begin at line %d", f.lines+1)
 	}
-	if f.written == nil {
+	if f.written == nil && f.labels == nil {
 		note("the first row has only numbers, so there is no header")
 	}
 	if s.spaced {
@@ -306,7 +323,7 @@ func (s *csvScan) noteDialect(note func(string, ...any)) {
 	if s.null > 0 {
 		note(`line %d has \N, which is read as null`, s.null)
 	}
-	if s.innerQuote > 0 {
+	if s.innerQuote > 0 && !s.file.plain {
 		note("line %d has a quotation mark in a cell that is not quoted; such marks are read as text", s.innerQuote)
 	}
 	if s.escape > 0 && s.otherBackslash == 0 {

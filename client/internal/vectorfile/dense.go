@@ -6,12 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 )
 
-var errNoVector = errors.New("it is not a list of numbers")
+var (
+	errNoVector     = errors.New("it is not a list of numbers")
+	errQuotedNumber = errors.New("a number in quotation marks is text; write the vectors as numbers, as map(tonumber) of jq does")
+)
+
+// checkQuotes returns an error if an element of a vector would be a number without its quotation marks.
+func checkQuotes(at int, element string) error {
+	if !strings.ContainsAny(element, `"'`) || !(rawCell{text: strings.Trim(element, `"' `)}).isNumber() {
+		return nil
+	}
+	return fmt.Errorf("number %d of the vector is %s: %w", at, clip([]byte(element)), errQuotedNumber)
+}
 
 // denseOf reads a dense vector from a list of numbers of any type, or from text.
 func denseOf(value any) ([]float32, error) {
@@ -56,6 +66,11 @@ func denseOfList(list []any) (v []float32, err error) {
 			v[i], err = parseNumber(string(x))
 		case nil:
 			return nil, fmt.Errorf("number %d of the vector is null", i)
+		case string:
+			if err := checkQuotes(i, strconv.Quote(x)); err != nil {
+				return nil, err
+			}
+			return nil, errNoVector
 		default:
 			return nil, errNoVector
 		}
@@ -69,22 +84,57 @@ func denseOfList(list []any) (v []float32, err error) {
 // numpyScalar is how Python prints an element of list(array).
 var numpyScalar = regexp.MustCompile(`np\.\w+\(([^)]*)\)`)
 
-// denseOfText reads [1,2] of JSON and pgvector, {1,2} of PostgreSQL, (1, 2) of Python and [1. 2.] of NumPy.
-func denseOfText(text string) (v []float32, err error) {
-	if len(text) < 2 || !slices.Contains([]string{"[]", "{}", "()"}, text[:1]+text[len(text)-1:]) {
-		return nil, errNoVector
+// denseOfText reads [1,2] of JSON and pgvector, {1,2} of PostgreSQL, (1, 2) of Python, [1. 2.] of NumPy, and several numbers
+// without brackets.
+func denseOfText(text string) ([]float32, error) {
+	if !isBracketed(text) {
+		return denseOfBare(text)
 	}
 	text = text[1 : len(text)-1]
 	if strings.Contains(text, "np.") {
 		text = numpyScalar.ReplaceAllString(text, "$1")
 	}
+	return parseNumbers(text, ",")
+}
+
+// denseOfBare reads numbers between commas, semicolons, bars or spaces.
+func denseOfBare(text string) ([]float32, error) {
+	end := strings.IndexAny(text, ",;| \t\r\n")
+	if end < 0 {
+		return nil, errNoVector
+	}
+	if _, err := strconv.ParseFloat(text[:end], 64); err != nil {
+		return nil, errNoVector
+	}
+	separator := ","
+	if next := strings.TrimSpace(text[end:])[:1]; next == ";" || next == "|" {
+		separator = next
+	}
+	v, err := parseNumbers(strings.TrimSuffix(text, separator), separator)
+	if len(v) == 1 {
+		return nil, errNoVector
+	}
+	return v, err
+}
+
+// isBare reports whether a value is text without brackets around it.
+func isBare(value any) bool {
+	text, err := textOf(value)
+	return err == nil && !isBracketed(strings.TrimSpace(text))
+}
+
+// parseNumbers splits at spaces if the text lacks the separator.
+func parseNumbers(text, separator string) (v []float32, err error) {
 	items := strings.FieldsSeq(text)
-	if strings.Contains(text, ",") {
-		items = strings.SplitSeq(text, ",")
+	if strings.Contains(text, separator) {
+		items = strings.SplitSeq(text, separator)
 	}
 	for item := range items {
 		x, err := parseNumber(strings.TrimSpace(item))
 		if err != nil {
+			if err := checkQuotes(len(v), strings.TrimSpace(item)); err != nil {
+				return nil, err
+			}
 			return nil, fmt.Errorf("number %d of the vector: %w", len(v), err)
 		}
 		v = append(v, x)
@@ -125,6 +175,9 @@ func parseVector(raw []byte) ([]float32, error) {
 		}
 		// Valid JSON begins a number like this; what ParseFloat takes besides (0x, inf, underscores) is not valid JSON.
 		if !isNumberStart(item[0]) {
+			if err := checkQuotes(len(v), string(item)); err != nil {
+				return nil, err
+			}
 			return nil, fmt.Errorf("number %d of the vector is %s", len(v), clip(item))
 		}
 		x, err := strconv.ParseFloat(string(item), 32)

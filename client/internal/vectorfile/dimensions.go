@@ -2,6 +2,7 @@ package vectorfile
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -45,9 +46,14 @@ var dimensionPrefix = regexp.MustCompile(`(?i)^(|v|e|d|dim|emb|embedding|vec|vec
 
 const manyDimensions = 16
 
-// dimensionGroups returns the groups of columns that look like a vector and are not named as payload, by their prefix.
+// dimensionGroups returns the groups of columns that look like a vector and are neither the ID nor named as payload, by
+// their prefix.
 func (l *layout) dimensionGroups(names []string) map[string][]string {
-	groups := dimensionColumns(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(l.options.Payload, name) }))
+	groups := dimensionColumns(slices.DeleteFunc(slices.Clone(names), l.isFlagged))
+	// Columns without names are numbered through, also those that are no dimensions.
+	if nameless := slices.DeleteFunc(dimensionColumns(names)[""], l.isFlagged); len(nameless) > 1 {
+		groups[""] = nameless
+	}
 	maps.DeleteFunc(groups, func(prefix string, group []string) bool {
 		return len(group) < manyDimensions && !dimensionPrefix.MatchString(prefix)
 	})
@@ -63,10 +69,11 @@ func hasNumbers(record []field, group []string) bool {
 }
 
 // isMatrix reports whether all columns are the dimensions of one vector, apart from the index that pandas writes without a
-// name, and from what follows a delimiter at the end of each line.
+// name, from what follows a delimiter at the end of each line, and from numbered columns that are named as payload.
 func (l *layout) isMatrix(names []string) bool {
 	nameless := []string{unnamedColumn(0), unnamedColumn(len(names) - 1)}
-	for _, group := range l.dimensionGroups(names) {
+	for prefix := range l.dimensionGroups(names) {
+		group := dimensionColumns(names)[prefix]
 		if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(nameless, name) && !slices.Contains(group, name) }) {
 			return true
 		}
@@ -74,11 +81,36 @@ func (l *layout) isMatrix(names []string) bool {
 	return false
 }
 
-func (l *layout) setDimensions(columns []string) {
-	if len(columns) == 0 {
-		return
+// guessDimensions takes a group of columns as the vector, unless some look like IDs or classes.
+func (l *layout) guessDimensions(prefix string, group []string) error {
+	l.setDimensions(group)
+	var odd []string
+	positions, sign := oddColumns(l.vectorsOnly(), l.options)
+	for _, at := range positions {
+		odd = append(odd, group[at])
 	}
-	l.options.Note("taking the %d columns from %s to %s as the vector", len(columns), columns[0], columns[len(columns)-1])
+	if odd == nil {
+		l.takeDimensions(group)
+		return nil
+	}
+	const most = 10
+	shown := strings.Join(odd[:min(most, len(odd))], ",")
+	if len(odd) > most {
+		shown += ",…"
+	}
+	pattern := fmt.Sprintf("--vector-column '%s*'", prefix)
+	return fmt.Errorf("the column %s of %s to %s has %s, so it can be IDs or classes; %s takes all these columns as the vector, "+
+		"except those that you name with --id-column or --payload, as in %[5]s --payload %[1]s", shown, group[0], group[len(group)-1], sign, pattern)
+}
+
+func (l *layout) takeDimensions(columns []string) {
+	if len(columns) > 0 {
+		l.options.Note("taking the %d columns from %s to %s as the vector", len(columns), columns[0], columns[len(columns)-1])
+		l.setDimensions(columns)
+	}
+}
+
+func (l *layout) setDimensions(columns []string) {
 	l.dimensions = map[string]int{}
 	for i, name := range columns {
 		l.dimensions[name] = i

@@ -11,6 +11,8 @@ import (
 	"iter"
 	"math"
 	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -19,6 +21,9 @@ import (
 // MaxDimension is the maximum number of dimensions of a vector in the server
 // (validate_nonzerou64_range_min_1_max_65536 in its source).
 const MaxDimension = 65536
+
+// allColumns is the VectorColumn that takes all columns without names as dimensions.
+const allColumns = "*"
 
 // Options configures how a file is read. The zero value suits most files.
 type Options struct {
@@ -51,10 +56,13 @@ type Options struct {
 	Types map[string]Type
 	// Dialect is how CSV is written. The zero value detects it.
 	Dialect Dialect
+	// OnlyVectors says that no dimension is a column of IDs or classes, as in an export, which spares the check.
+	OnlyVectors bool
 	// Note, unless it is nil, receives what was guessed or changed, perhaps repeatedly.
 	Note func(format string, args ...any)
 
 	text     *textColumns // shared by the files of a Set
+	guess    *guess       // shared by the openings of a file
 	fileSize int64        // before decompression
 }
 
@@ -122,17 +130,19 @@ type cursor interface {
 
 // File is an open file. It is not safe for concurrent use, except for Share.
 type File struct {
-	name      string
-	format    Format
-	options   Options
-	source    source
-	closers   []io.Closer
-	first     *Row
-	rows      int64
-	dimension int
-	start     int64
-	line      int           // of the row that Rows has yielded last
-	share     atomic.Uint64 // bits of a float64
+	name    string
+	format  Format
+	options Options
+	source  source
+	closers []io.Closer
+	// unsupported is the cause to report if the file cannot be opened, or nil.
+	unsupported error
+	first       *Row
+	rows        int64
+	dimension   int
+	start       int64
+	line        int           // of the row that Rows has yielded last
+	share       atomic.Uint64 // bits of a float64
 }
 
 // Open opens a file and reads as much as is needed for its dimension: the header, or the first row.
@@ -163,6 +173,9 @@ func New(r io.ReaderAt, size int64, name string, format Format, o Options) (*Fil
 	err := f.open(content{r, size, name})
 	if err == nil {
 		err = f.readShape()
+	}
+	if err != nil && f.unsupported != nil {
+		err = f.unsupported
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("opening %s: %w", name, err), f.Close())
@@ -226,10 +239,14 @@ func (f *File) decompress(c content) (content, error) {
 func (f *File) openMatrix(c content) (err error) {
 	f.options.Number = true
 	switch o := f.options; {
-	case o.IDColumn+o.VectorColumn+o.TextColumn != "" || len(o.Payload) > 0:
+	case o.IDColumn+strings.TrimPrefix(o.VectorColumn, allColumns)+o.TextColumn != "" || len(o.Payload) > 0:
 		err = fmt.Errorf("%s has no columns; remove --id-column, --vector-column, --payload and --embed", f.format)
 	case f.format == NPY:
 		f.source, err = openNPY(c.r, c.size, o)
+		if err == nil && o.VectorColumn == "" && !o.guess.checked {
+			err = checkArray(f.source, o, "'"+allColumns+"'")
+			o.guess.checked = true
+		}
 	case matrixNumbers[f.format] != "":
 		f.source, err = openBinary(c.r, c.size, f.format, o)
 	default:
@@ -260,10 +277,16 @@ func (o Options) withDefaults() Options {
 	if o.Note == nil {
 		o.Note = func(string, ...any) {}
 	}
+	o.guess = cmp.Or(o.guess, &guess{})
 	if o.text == nil {
 		o.text = newTextColumns(o.Types)
 	}
 	return o
+}
+
+// namesColumn reports whether a flag makes a column the ID, the text or payload.
+func (o Options) namesColumn(name string) bool {
+	return name == o.IDColumn || name == o.TextColumn || slices.Contains(o.Payload, name)
 }
 
 // checkDimension checks the dimension in the header.

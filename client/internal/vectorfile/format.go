@@ -110,6 +110,8 @@ func detect(r io.ReaderAt, size int64) (Format, error) {
 	text, _ := io.ReadAll(decodeUnicode(bufio.NewReader(bytes.NewReader(head)))) // it may end within a character
 	text = bytes.TrimSpace(text)
 	switch {
+	case wordCounts.Match(head) && bytes.ContainsFunc(head, isControl):
+		return "", errors.New("it is in the binary format of word2vec; write it as text with save_word2vec_format of gensim")
 	case bytes.IndexByte(text, 0) >= 0:
 		return "", fmt.Errorf("neither its name nor its content determines the format; set --format to one of %s, or convert it to one", FormatNames)
 	case len(text) == 0 || text[0] == '{' || text[0] == '[':
@@ -117,3 +119,5 @@ func detect(r io.ReaderAt, size int64) (Format, error) {
 	}
 	return CSV, nil
 }
+
+func isControl(r rune) bool { return r < ' ' && r != '\t' && !isLineBreak(r) }

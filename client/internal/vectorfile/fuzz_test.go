@@ -64,6 +64,7 @@ func FuzzText(f *testing.F) {
 	for _, seed := range []string{
 		"id,vector,a,b\n1,[1],\"['x', None, (1,), {'k': array([1. 2.])}]\",\"{a,\"\"b c\"\"}\"\r",
 		"id\tvector\ta\n1\t{1}\t[a b, {k=1}]\\n\n2\t{2}\t\\N\n", "# c\n1.5 2\n",
+		"1 2\na 0.5 1\n", "a,0.5,1\n", "t\nid,emb\n1,0.5|1|2\n", `{"a":[1],"b":[2]}`,
 		`{"id":{"0":1},"vector":{"0":[1]}}`, `{"columns":["id","vector"],"data":[[1,[NaN]]]}`, `{"result":{"points":[{"id":1,"vector":[1]}]}}`,
 	} {
 		f.Add([]byte(seed), uint8(0))

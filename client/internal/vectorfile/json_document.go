@@ -66,6 +66,9 @@ func (f *File) openJSON(c content) (table, error) {
 	firstLine := scanner.breaks
 	members, err := readMembers(scanner, "")
 	if err != nil {
+		if len(members) > maxMembers {
+			f.unsupported = explainMap(members, f.options)
+		}
 		if _, wraps := rowsMember(members, f.options); wraps {
 			return nil, err
 		}
@@ -109,7 +112,7 @@ func readMembers(s *jsonScanner, prefix string) (members []member, err error) {
 			return members, err
 		}
 	}
-	return nil, errors.New("the object has too many members")
+	return members, errors.New("the object has too many members")
 }
 
 // openDocument opens a file that is a single object: a row, or a wrapper around all rows.
@@ -126,6 +129,7 @@ func (f *File) openDocument(file *jsonFile, members []member) (table, error) {
 	}
 	rows, wraps := rowsMember(members, f.options)
 	if !wraps {
+		f.unsupported = explainMap(members, f.options)
 		return file, nil
 	}
 	file.shape = jsonMemberShape
@@ -171,6 +175,15 @@ func rowsMember(members []member, o Options) (member, bool) {
 
 // isByColumn recognizes what pandas writes by default: an object for each column, with the same keys for the rows.
 func isByColumn(members []member, o Options) bool {
+	if !shareFirstKey(members) {
+		return false
+	}
+	hasWanted := slices.ContainsFunc(members, func(m member) bool { return isWanted(m.name, o) })
+	return hasWanted || string(firstKey.FindSubmatch(members[0].start)[1]) == "0"
+}
+
+// shareFirstKey reports whether there are members, and all are objects that begin with the same key.
+func shareFirstKey(members []member) bool {
 	keys := map[string]bool{}
 	for _, m := range members {
 		key := firstKey.FindSubmatch(m.start)
@@ -179,8 +192,7 @@ func isByColumn(members []member, o Options) bool {
 		}
 		keys[string(key[1])] = true
 	}
-	hasWanted := slices.ContainsFunc(members, func(m member) bool { return isWanted(m.name, o) })
-	return len(keys) == 1 && (hasWanted || keys["0"])
+	return len(keys) == 1
 }
 
 // hasPoints reports whether the first row has only the members of a point object.

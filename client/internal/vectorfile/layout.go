@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
 	"strings"
 )
@@ -75,14 +75,10 @@ func newLayout(t table, format Format, o *Options) (*layout, error) {
 		return l, nil
 	}
 	if names == nil {
-		first, err := l.firstRecord()
-		if err != nil || first == nil {
+		var err error
+		if names, err = l.firstNames(); names == nil {
 			return l, err
 		}
-		for _, f := range first {
-			names = append(names, f.name)
-		}
-		slices.Sort(names)
 	}
 	if slices.Contains(names, "payload") && format == JSONLines {
 		o.Note("the column payload is loaded as a field of that name; for Qdrant's own point objects, use --format points")
@@ -165,13 +161,19 @@ func (l *layout) chooseVector(names []string) error {
 // findVector looks for the vector of a table that has no column of the wanted name.
 func (l *layout) findVector(names []string) error {
 	if prefix, isPattern := strings.CutSuffix(l.options.VectorColumn, "*"); isPattern {
-		l.setDimensions(dimensionColumns(names)[prefix])
+		l.takeDimensions(slices.DeleteFunc(dimensionColumns(names)[prefix], l.isFlagged))
 		return nil
 	}
 	if l.options.VectorColumn != "" {
 		return nil
 	}
-	return l.guessVector(names)
+	if known := l.options.guess; known.checked {
+		l.vector, l.dimensions = known.vector, known.dimensions
+		return nil
+	}
+	err := l.guessVector(names)
+	*l.options.guess = guess{err == nil, l.vector, l.dimensions}
+	return err
 }
 
 // find returns a name as the file spells it, or "".
@@ -185,59 +187,48 @@ func find(names []string, name string) string {
 	return ""
 }
 
-// firstRecord returns all columns of the first row, or nil without one.
-func (l *layout) firstRecord() ([]field, error) {
-	r, err := l.table.records(0, &layout{})
-	if err != nil {
-		return nil, err
-	}
-	defer r.close()
-	first, err := r.next()
-	for l.options.Tolerant && isBadRow(err) {
-		first, err = r.next()
-	}
-	switch {
-	case errors.Is(err, errEnd):
-		return nil, nil
-	case err != nil:
-		return nil, &RowError{Err: err}
-	}
-	return append([]field{}, first...), nil
-}
-
-// guessVector takes the only candidate for the vector: a column that has a list of numbers in the first row, or a group of
-// columns with one for each dimension.
-func (l *layout) guessVector(names []string) error {
-	first, err := l.firstRecord()
-	if err != nil {
-		return err
-	}
-	var lists []string
-	groups := l.dimensionGroups(names)
-	for _, f := range first {
-		if v, err := denseOf(f.value); err == nil && len(v) > 0 && !slices.Contains(l.options.Payload, f.name) {
-			lists = append(lists, f.name)
+// firstRecords returns all columns of the first rows, each until the next one. Only the first row can have an error.
+func (l *layout) firstRecords(most int) iter.Seq2[[]field, error] {
+	return func(yield func([]field, error) bool) {
+		r, err := l.table.records(0, &layout{})
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer r.close()
+		for row := range most {
+			record, err := r.next()
+			for l.options.Tolerant && isBadRow(err) {
+				record, err = r.next()
+			}
+			if row == 0 && err != nil && !errors.Is(err, errEnd) {
+				yield(nil, &RowError{Err: err})
+			}
+			if err != nil || !yield(record, nil) {
+				return
+			}
 		}
 	}
-	if len(lists)+len(groups) > 1 {
-		maps.DeleteFunc(groups, func(_ string, group []string) bool { return !hasNumbers(first, group) })
+}
+
+// firstNames returns the columns of the first row in order, or nil without one.
+func (l *layout) firstNames() (names []string, err error) {
+	for first, err := range l.firstRecords(1) {
+		if err != nil {
+			return nil, err
+		}
+		names = []string{}
+		for _, f := range first {
+			names = append(names, f.name)
+		}
 	}
-	candidates := slices.Clone(lists)
-	for prefix := range groups {
-		candidates = append(candidates, "'"+prefix+"*'")
-	}
-	slices.Sort(candidates)
-	if len(candidates) > 1 {
-		return fmt.Errorf("each of the columns %s can be the vector; name one with --vector-column", strings.Join(candidates, ", "))
-	}
-	if len(lists) == 1 {
-		l.vector = lists[0]
-		l.options.Note("taking the column %s as the vector", l.vector)
-	}
-	for _, group := range groups {
-		l.setDimensions(group)
-	}
-	return nil
+	slices.Sort(names)
+	return names, nil
+}
+
+// isFlagged reports whether a column is the ID, or is named as payload.
+func (l *layout) isFlagged(name string) bool {
+	return l.id != "" && name == l.id || slices.Contains(l.options.Payload, name)
 }
 
 func (l *layout) isPayload(name string) bool {

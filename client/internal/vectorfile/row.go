@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -28,11 +29,24 @@ func (c *rowCursor) next() (Row, error) {
 	if err == nil {
 		return row, nil
 	}
+	if c.at == 1 && c.text == "" && hasOnlyWords(record) {
+		err = fmt.Errorf("the row has no numbers, so remove it if it holds units or descriptions: %w", err)
+	}
 	if c.line() > 0 {
 		err = fmt.Errorf("line %d: %w", c.line(), err)
 	}
 	return row, badRow{error: err}
 }
+
+// hasOnlyWords reports whether a record is of CSV, and no cell begins like a number or a list of numbers.
+func hasOnlyWords(record []field) bool {
+	return !slices.ContainsFunc(record, func(f field) bool {
+		c, isCell := f.value.(cell)
+		return f.value != nil && (!isCell || numberStart.MatchString(c.text))
+	})
+}
+
+var numberStart = regexp.MustCompile(`^\W*\d`)
 
 // unreadRow returns what is known of a row whose record came with an error.
 func (c *rowCursor) unreadRow(record []field, err error) (Row, error) {

@@ -55,6 +55,7 @@ type part struct {
 	spool      *spool
 	rows       int64
 	partitions map[string]string
+	guess      guess
 }
 
 // OpenSet checks the beginning of each file, so that a wrong one fails before anything is loaded. paths are the result
@@ -104,6 +105,7 @@ func (s *Set) spoolStream(p *part, in io.Reader) (err error) {
 // open opens a part that follows so many rows.
 func (s *Set) open(p *part, before int64) (*File, error) {
 	o := s.options
+	o.guess = &p.guess
 	o.FirstID += uint64(before)
 	if o.FirstID < s.options.FirstID {
 		return nil, fmt.Errorf("the ids of %s are more than 64 bits hold; lower --first-id", p.path)

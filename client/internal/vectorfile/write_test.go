@@ -20,7 +20,7 @@ func vectors(n, dimension int) [][]float32 {
 	for i := range rows {
 		rows[i] = make([]float32, dimension)
 		for j := range rows[i] {
-			rows[i][j] = float32(i) + float32(j)/16
+			rows[i][j] = float32(i) + float32(2*j+1)/32
 		}
 	}
 	return rows
