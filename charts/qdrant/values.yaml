@@ -622,7 +622,7 @@ wal:
 
 ##@ Server
 
-# -- Limits and features of the REST and gRPC servers.
+# -- Limits and features of the REST and gRPC servers, and the annotations of their pods.
 server:
   # -- Maximum size of a request, in MiB.
   # @min: 1
@@ -640,6 +640,10 @@ server:
   # @min: 0
   # @default: 0 with `searchTuning.enabled`, and else the server's 1.2
   slowQuerySecs: null
+  # -- Additional annotations of the servers' pods alone, such as those that name the container `qdrant` or its volumes.
+  # They take precedence over `podAnnotations`. A change restarts the servers.
+  # @type: annotations
+  podAnnotations: {}
 
 # -- Log output of the server.
 logging:
@@ -1882,7 +1886,7 @@ slo:
 # @type: labels
 podLabels: {}
 
-# -- Additional annotations of all pods of the chart.
+# -- Additional annotations of all pods of the chart. For the servers alone, use `server.podAnnotations`.
 # @type: annotations
 podAnnotations: {}
 

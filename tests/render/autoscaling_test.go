@@ -135,12 +135,15 @@ func TestAutoscalingLeavesTheCountOfPodsAsItIs(t *testing.T) {
 }
 
 // lookup makes a render depend on the cluster, so it has few places, each with its reason: the count of pods, what the StatefulSet was called and has,
-// the versions that run, the pods of an official release, and whether there is a cluster in which a missing image must be refused.
+// the versions that run, the pods of an official release, whether there is a cluster in which a missing image must be refused, and whether
+// it has the extra objects that hooks need.
 func TestLookupHasItsPlaces(t *testing.T) {
 	t.Parallel()
 	for file, text := range templates(t) {
 		assert.Empty(t, calls(text, `rand(AlphaNum|Alpha|Numeric|Ascii|Bytes|Int)|shuffle|uuidv4|gen\w+|derivePassword|now|ago|htpasswd|bcrypt|env|expandenv`), "%s is not the same each time", file)
-		mayLookUp := slices.Contains([]string{"server/_replicas.tpl", "_names.tpl", "validation/_shepherd.tpl", "validation/_official.tpl", "validation/_version.tpl"}, file)
+		mayLookUp := slices.Contains([]string{
+			"server/_replicas.tpl", "_names.tpl", "validation/_shepherd.tpl", "validation/_official.tpl", "validation/_version.tpl", "extra-objects-for-hooks.yaml",
+		}, file)
 		assert.Equal(t, mayLookUp, len(calls(text, `lookup`)) > 0, "%s looks things up", file)
 	}
 }

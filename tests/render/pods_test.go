@@ -189,3 +189,25 @@ func TestOpenShiftChoosesTheIDs(t *testing.T) {
 		assert.Equal(t, new(true), pod.SecurityContext.RunAsNonRoot)
 	})
 }
+
+func TestSomeAnnotationsAreForTheServersAlone(t *testing.T) {
+	t.Parallel()
+	const appArmor, volumes = "container.apparmor.security.beta.kubernetes.io/qdrant", "backup.velero.io/backup-volumes"
+	o := chart.Render(t, `
+podAnnotations: {team: all, `+appArmor+`: runtime/default}
+server: {podAnnotations: {team: servers, `+volumes+`: qdrant-storage}}
+`, chart.DefaultInstallation())
+	others := 0
+	for _, object := range o.All {
+		switch meta, pod := podOf(t, o, object); {
+		case object.Kind == "StatefulSet":
+			assert.Subset(t, meta.Annotations, map[string]string{"team": "servers", appArmor: "runtime/default", volumes: "qdrant-storage"})
+		case pod != nil:
+			others++
+			assert.Equal(t, "all", meta.Annotations["team"], object.ID())
+			assert.NotContains(t, meta.Annotations, appArmor, object.ID())
+			assert.NotContains(t, meta.Annotations, volumes, object.ID())
+		}
+	}
+	assert.Greater(t, others, 5)
+}

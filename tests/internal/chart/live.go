@@ -47,6 +47,31 @@ func Live(t testing.TB, objects ...metav1.Object) Option {
 	return func(r *render) { r.cluster = &rest.Config{Host: server.URL} }
 }
 
+// LiveExtras renders against a cluster without a release that has, of some kinds for extraObjects, the objects with these names.
+func LiveExtras(t testing.TB, names ...string) Option {
+	t.Helper()
+	var objects []metav1.Object
+	for _, name := range names {
+		objects = append(objects, &metav1.PartialObjectMetadata{Kind: "Any", APIVersion: "v1", Name: name})
+	}
+	all := func(metav1.Object) bool { return true }
+	mux := http.NewServeMux()
+	serve(t, mux, "apps/v1", "StatefulSet", "statefulsets", nil, all)
+	serve(t, mux, "autoscaling/v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers", nil, all)
+	serveSingle(t, mux, "/apis/storage.k8s.io/v1", metav1.APIResource{Name: "storageclasses", Kind: "StorageClass"}, nil, all)
+	serveSingle(t, mux, "/apis/scheduling.k8s.io/v1", metav1.APIResource{Name: "priorityclasses", Kind: "PriorityClass"}, objects, all)
+	serveSingle(t, mux, "/apis/node.k8s.io/v1", metav1.APIResource{Name: "runtimeclasses", Kind: "RuntimeClass"}, objects, all)
+	namespaced := func(kind string) metav1.APIResource {
+		return metav1.APIResource{Name: strings.ToLower(kind) + "s", Kind: kind, Namespaced: true}
+	}
+	serveSingle(t, mux, "/apis/k8s.cni.cncf.io/v1", namespaced("NetworkAttachmentDefinition"), objects, all)
+	serveSingle(t, mux, "/apis/external-secrets.io/v1", namespaced("ExternalSecret"), objects, all, namespaced("SecretStore"))
+	serveSingle(t, mux, "/api/v1", namespaced("Secret"), objects, all, namespaced("ConfigMap"), namespaced("Pod"))
+	server := httptest.NewServer(mux) // which finds nothing else
+	t.Cleanup(server.Close)
+	return func(r *render) { r.cluster = &rest.Config{Host: server.URL} }
+}
+
 // serve answers discovery and lists of one resource.
 func serve(t testing.TB, mux *http.ServeMux, version, kind, resource string, objects []metav1.Object, is func(metav1.Object) bool) {
 	mux.HandleFunc("GET /apis/"+version, func(w http.ResponseWriter, _ *http.Request) {

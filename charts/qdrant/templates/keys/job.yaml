@@ -5,7 +5,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.keys.name" .) "annotations" (include "qdrant.keys.hook" -5 | fromYaml)) | nindent 2 }}
+  {{- include "qdrant.metadata" (dict "root" . "name" (include "qdrant.keys.name" .) "annotations" (include "qdrant.hook.keysWeight" . | include "qdrant.keys.hook" | fromYaml)) | nindent 2 }}
 spec:
   backoffLimit: 3
   activeDeadlineSeconds: 300

@@ -9,7 +9,8 @@ What a service mesh needs. docs/operations/service-mesh.md has the reason for ea
 {{- end }}
 
 {{/*
-The annotations of all pods: podAnnotations over those of the mesh. The proxy is a client like any other.
+The annotations of all pods: podAnnotations over those of the mesh. The proxy is a client like any other. With server, they
+are those of the servers' pods. Kubernetes refuses a pod with the AppArmor profile of a container that it lacks.
 Usage: {{ include "qdrant.podAnnotations" (dict "root" . "proxy" true) | fromJson }}
 */}}
 {{- define "qdrant.podAnnotations" -}}
@@ -28,7 +29,15 @@ Usage: {{ include "qdrant.podAnnotations" (dict "root" . "proxy" true) | fromJso
     "config.beta.linkerd.io/proxy-enable-native-sidecar" "true"
     "config.linkerd.io/skip-inbound-ports" $inbound
     "config.linkerd.io/skip-outbound-ports" $outbound) -}}
-{{- mergeOverwrite (get $meshes (toString $v.mesh.provider) | default dict) $v.podAnnotations | toJson -}}
+{{- $annotations := mergeOverwrite (get $meshes (toString $v.mesh.provider) | default dict) $v.podAnnotations -}}
+{{- if .server -}}
+{{- range $key, $value := $v.server.podAnnotations -}}{{- $_ := set $annotations $key $value -}}{{- end -}}
+{{- else -}}
+{{- range keys $annotations -}}
+{{- if hasPrefix "container.apparmor.security.beta.kubernetes.io/" . -}}{{- $_ := unset $annotations . -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $annotations -}}
 {{- end }}
 
 {{/*

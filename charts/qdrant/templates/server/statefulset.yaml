@@ -41,7 +41,7 @@ spec:
         {{- with .Values.auth.revision | toString }}
         checksum/auth-revision: {{ . | sha256sum }}
         {{- end }}
-        {{- mergeOverwrite (include "qdrant.pod.annotations" . | fromYaml) (include "qdrant.podAnnotations" (dict "root" .) | fromJson) | toYaml | nindent 8 }}
+        {{- mergeOverwrite (include "qdrant.pod.annotations" . | fromYaml) (include "qdrant.podAnnotations" (dict "root" . "server" true) | fromJson) | toYaml | nindent 8 }}
     spec:
       {{- include "qdrant.pod" . | nindent 6 }}
   # The same names as in the official chart, so that its claims can be used.
