@@ -47,6 +47,19 @@ func (p Path) Selector() string {
 	return strings.Join(p, ".")
 }
 
+// NarrowSelector is Selector without the other fields of the elements. The server selects no single element of an array.
+func (p Path) NarrowSelector() string {
+	var selector strings.Builder
+	for _, step := range p {
+		if entersArray(step) {
+			selector.WriteString(AnyElement)
+		} else {
+			selector.WriteString("." + step)
+		}
+	}
+	return strings.TrimPrefix(selector.String(), ".")
+}
+
 // Values returns what the path leads to, without nulls.
 func (p Path) Values(payload map[string]any) []any {
 	return slices.DeleteFunc(p.All(payload), func(value any) bool { return value == nil })

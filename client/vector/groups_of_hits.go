@@ -11,6 +11,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
@@ -33,11 +34,10 @@ func dependsOnCandidates(part queryPart) bool {
 // groupHits answers a request for groups from the hits of one search. Those come with nothing but the field, because most
 // of them end in no group.
 func (c *Collection[T]) groupHits(ctx context.Context, r *qdrant.QueryPointGroups) ([]pointGroup, error) {
-	path, err := codec.ParsePath(r.GetGroupBy())
-	if err != nil {
+	if err := codec.CheckPath(r.GetGroupBy()); err != nil {
 		return nil, invalidf("%w", err)
 	}
-	server := c.server.Load()
+	path, server := payloadpath.Parse(r.GetGroupBy()), c.server.Load()
 	hits, err := c.hitsToGroup(ctx, r, path, server)
 	// The caller has not chosen this limit, so a strict mode that has changed meanwhile must not fail the call.
 	if err != nil && strings.Contains(err.Error(), "Limit exceeded") && c.reread(ctx).hits != server.hits {
@@ -64,10 +64,10 @@ func searchBeside(r *qdrant.QueryPointGroups) *qdrant.QueryPoints {
 	}
 }
 
-func (c *Collection[T]) hitsToGroup(ctx context.Context, r *qdrant.QueryPointGroups, path codec.Path, server *properties[T]) ([]*qdrant.ScoredPoint, error) {
+func (c *Collection[T]) hitsToGroup(ctx context.Context, r *qdrant.QueryPointGroups, path payloadpath.Path, server *properties[T]) ([]*qdrant.ScoredPoint, error) {
 	search := searchBeside(r)
 	search.Query, search.Prefetch, search.Using, search.LookupFrom = r.Query, r.Prefetch, r.Using, r.LookupFrom
-	search.Params, search.ScoreThreshold, search.WithPayload = r.Params, r.ScoreThreshold, qdrant.NewWithPayloadInclude(path.Selector())
+	search.Params, search.ScoreThreshold, search.WithPayload = r.Params, r.ScoreThreshold, qdrant.NewWithPayloadInclude(path.NarrowSelector())
 	search.Limit = new(uint64(strictmode.Within(mostHits(r, server.shards), server.hits)))
 	found, err := c.query(ctx, []*qdrant.QueryPoints{search})
 	if err != nil {
@@ -96,20 +96,18 @@ func mostHits(r *qdrant.QueryPointGroups, shards uint32) int {
 
 // firstGroups returns up to count groups in the order of their first hits, each with up to size hits. As on the server, a hit
 // with a value that is neither a keyword nor an integer is in no group.
-func firstGroups(hits []*qdrant.ScoredPoint, path codec.Path, count, size uint64) (groups []pointGroup) {
+func firstGroups(hits []*qdrant.ScoredPoint, path payloadpath.Path, count, size uint64) (groups []pointGroup) {
 	type member struct {
 		group int
 		id    pointKey
 	}
 	places, members := map[any]int{}, map[member]bool{}
-	var values []*qdrant.Value
 	for _, hit := range hits {
-		values = path.AppendValues(values[:0], hit.GetPayload())
+		values := payloadpath.Elements(path.All(jsonvalue.Map(hit.GetPayload())))
 		if slices.ContainsFunc(values, namesNoGroup) {
 			continue
 		}
-		for _, v := range values {
-			value := jsonvalue.Of(v)
+		for _, value := range values {
 			at, known := places[value]
 			if !known && uint64(len(groups)) < count {
 				at, known = len(groups), true
@@ -124,9 +122,9 @@ func firstGroups(hits []*qdrant.ScoredPoint, path codec.Path, count, size uint64
 	return groups
 }
 
-func namesNoGroup(v *qdrant.Value) bool {
-	switch v.GetKind().(type) {
-	case *qdrant.Value_StringValue, *qdrant.Value_IntegerValue:
+func namesNoGroup(value any) bool {
+	switch value.(type) {
+	case string, int64:
 		return false
 	default:
 		return true

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/client/vector/internal/codec"
 )
 
 type passage struct {
@@ -195,9 +195,8 @@ func TestValuesThatNameGroups(t *testing.T) {
 		{"x[0].of", "x[].of", parts, list{"a"}},
 		{"x.of", "x.of", parts, nil},
 	} {
-		path, err := codec.ParsePath(c.path)
-		require.NoError(t, err)
-		assert.Equal(t, c.selector, path.Selector())
+		path := payloadpath.Parse(c.path)
+		assert.Equal(t, payloadpath.Parse(c.selector), payloadpath.Parse(path.NarrowSelector()))
 		hit := &qdrant.ScoredPoint{Id: qdrant.NewIDNum(1), Payload: qdrant.NewValueMap(map[string]any{"x": c.value})}
 		var values list
 		for _, g := range firstGroups([]*qdrant.ScoredPoint{hit, hit}, path, 10, 10) {

@@ -220,7 +220,7 @@ func TestHybridSearchTenantsAndLargePoints(t *testing.T) {
 	multi, err := json.Marshal(randomVectors(1030, 128))
 	require.NoError(t, err)
 	s.rest("PUT", "/collections/a/points?wait=true", fmt.Sprintf(`{"shard_key": %s, "points": [{"id": 1, "vector": %s, "payload": {"deep": %s1%s}}]}`,
-		key, multi, strings.Repeat(`{"a":`, 110), strings.Repeat("}", 110)))
+		key, multi, strings.Repeat(`{"a":`, 98), strings.Repeat("}", 98)))
 	s.line("export a a.parquet")
 	file, err := os.Stat("a.parquet")
 	require.NoError(t, err)

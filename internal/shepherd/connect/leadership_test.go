@@ -28,7 +28,9 @@ func TestTheRequestForAHandoverHasThreeFields(t *testing.T) {
 	t.Parallel()
 	wrapper := []byte{0x0a, 7}
 	kind, to, from := []byte{0x08, 13}, []byte{0x10, 0xac, 0x02}, []byte{0x18, 5}
-	assert.Equal(t, slices.Concat(wrapper, kind, to, from), transferLeader(300, 5))
+	message, err := proto.Marshal(transferLeader(300, 5))
+	require.NoError(t, err)
+	assert.Equal(t, slices.Concat(wrapper, kind, to, from), message)
 }
 
 // changeOverREST sets a key of the collection's metadata as the manual says: a request that the server has given up is repeated.
@@ -85,7 +87,7 @@ func TestARealLeaderHandsOver(t *testing.T) {
 		return c
 	}
 	require.NoError(t, api(0).CreateCollection(t.Context(), "c", clusterapi.Object{}))
-	require.ErrorContains(t, sidecarOf(0, "wrong").TransferLeadership(t.Context(), nil, ids[0], ids[1]), "gRPC status")
+	require.ErrorContains(t, sidecarOf(0, "wrong").TransferLeadership(t.Context(), nil, ids[0], ids[1]), "401")
 
 	for round := 1; round <= 6; round++ {
 		before, err := api(0).Cluster(t.Context())

@@ -17,7 +17,6 @@ import (
 type step struct {
 	key     string
 	element bool
-	index   string // of one element; empty for all
 }
 
 // CheckPath returns an error unless the path of a payload field is valid in the server's grammar
@@ -67,7 +66,7 @@ func cutStep(path string) (next step, rest string, err error) {
 		if _, number := strconv.ParseUint(index, 10, 64); !closed || index != "" && number != nil {
 			return next, "", fmt.Errorf("%q is not an index", path)
 		}
-		return step{element: true, index: index}, rest, nil
+		return step{element: true}, rest, nil
 	default:
 		r, _ := utf8.DecodeRuneInString(path)
 		return next, "", fmt.Errorf("%q outside double quotes", r)
