@@ -103,8 +103,8 @@ func TestNames(t *testing.T) {
 	t.Parallel()
 	s, checked := values(t), 0
 	for name, d := range documents(t) {
-		if name == "CHANGELOG.md" {
-			continue // which speaks of what was
+		if name == "CHANGELOG.md" || name == "docs/operations/earlier-releases.md" {
+			continue // which speak of what was
 		}
 		for _, code := range d.code {
 			if wrong := problem(s, code); wrong != "" && !s.had(name, code) {
