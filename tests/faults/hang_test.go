@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -26,7 +27,7 @@ func (r *release) requireNoDiversion() {
 // requireNoDeadReplica goes by the logs, because a recovery takes only a moment.
 func (r *release) requireNoDeadReplica() {
 	for _, p := range r.pods {
-		assert.NotContains(r.t, p.log("qdrant"), "Failed to update shard", p.name)
+		assert.Empty(r.t, regexp.MustCompile(`Failed to update shard[^"]*`).FindAllString(p.log("qdrant"), 5), p.name)
 	}
 }
 

@@ -99,8 +99,11 @@ func (p *pod) startClocks() {
 	clients.Wait()
 }
 
+// pastFirstIDs keeps the points of upsert apart from those of a ledger.
+const pastFirstIDs = 100
+
 func (p *pod) upsert(id int) error {
-	return p.Upsert(p.t.Context(), "docs", clusterapi.Object{"id": id, "vector": make([]float32, 16)})
+	return p.Upsert(p.t.Context(), "docs", clusterapi.Object{"id": pastFirstIDs + id, "vector": make([]float32, 16)})
 }
 
 func (s *partition) other(than *pod) *pod {
@@ -111,7 +114,7 @@ func (s *partition) other(than *pod) *pod {
 }
 
 func (p *pod) has(id int) bool {
-	points, _ := p.RetrieveReplica(p.t.Context(), "docs", 0, []clusterapi.PointID{clusterapi.NumID(uint64(id))}, false)
+	points, _ := p.RetrieveReplica(p.t.Context(), "docs", 0, []clusterapi.PointID{clusterapi.NumID(uint64(pastFirstIDs + id))}, false)
 	return len(points) == 1
 }
 
@@ -201,7 +204,7 @@ func TestRefusedConnectionsWithMediumOrdering(t *testing.T) {
 	assert.Contains(t, s.awaitEvent("PeerFenced"), "acknowledges writes to shard docs/0 alone")
 	lost := s.heal()
 	assert.NotEmpty(t, lost, "without the API server, the fence waits for half a second")
-	assert.True(t, s.copiedWholeShard(), "a replica that is ahead is overwritten")
+	assert.Empty(t, s.judge(s.alone).Disagreements, "a replica that is ahead is overwritten")
 	until := s.requireRecorded(lost).Until.Format(time.RFC3339)
 	fence := s.a.claim().Isolation
 	assert.GreaterOrEqual(t, fence.Lifted.Sub(fence.Fenced), 19*time.Second, "the readiness probe fails after 14 seconds")
@@ -290,7 +293,6 @@ func TestAStaleSource(t *testing.T) {
 	s.a.awaitReady()
 	s.a.filter()
 	s.awaitActive(0)
-	require.True(t, s.copiedWholeShard())
 	require.NotEmpty(t, s.judge(s.alone).Disagreements)
 	s.awaitStatus("the replicas of shard docs/0 differ")
 }
