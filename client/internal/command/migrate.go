@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -79,13 +78,8 @@ func (m *migrating) run(ctx context.Context, s *settings, names []string) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
-	directory, err := os.MkdirTemp("", "vector-migrate-")
-	if err != nil {
-		return fmt.Errorf("creating a directory for the ids that differ: %w; set TMPDIR", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(directory)) }()
 
-	run := &migration{migrating: m, s: s, source: source, destination: target, directory: directory}
+	run := &migration{migrating: m, s: s, source: source, destination: target}
 	if !m.keepSettings {
 		version, err := serverVersion(ctx, source)
 		if err != nil {
@@ -93,10 +87,13 @@ func (m *migrating) run(ctx context.Context, s *settings, names []string) (err e
 		}
 		run.defaults = qdrantDefaults(version)
 	}
-	if err := run.prepare(ctx, names); err != nil {
-		return fmt.Errorf("%w; nothing was changed", err)
-	}
-	return run.execute(ctx)
+	return withIDFiles(func(files *idFiles) error {
+		run.files = files
+		if err := run.prepare(ctx, names); err != nil {
+			return fmt.Errorf("%w; nothing was changed", err)
+		}
+		return run.execute(ctx)
+	})
 }
 
 // migration is a run of the subcommand.
@@ -104,10 +101,10 @@ type migration struct {
 	*migrating
 	s                                 *settings
 	source, destination               *vector.DB
-	directory                         string
+	files                             *idFiles
 	sourceAliases, destinationAliases map[string]string
 	destinationCollections            []string
-	pairs                             []*pair
+	pairs                             []*migratedPair
 	// leftovers are the copies and aliases that the source no longer has.
 	leftovers []string
 	// defaults are the settings that a new copy leaves to the destination; nil keeps all.
@@ -133,7 +130,6 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 			return err
 		}
 		p.plan.named = len(names) > 0
-		p.from.rounding = m.rounding
 		m.pairs = append(m.pairs, p)
 	}
 	if err := m.checkDistinct(ctx); err != nil {
@@ -149,7 +145,7 @@ func (m *migration) prepare(ctx context.Context, names []string) error {
 		if p.plan.State.needsCopy() {
 			continue
 		}
-		if err := p.compare(ctx); err != nil {
+		if err := p.survey(ctx); err != nil {
 			return err
 		}
 	}
@@ -264,8 +260,8 @@ func (m *migration) noteSettings() {
 
 // copyAll records no copy as finished before all are, so that a first pass that has stopped continues as one.
 func (m *migration) copyAll(ctx context.Context) error {
-	open := slices.DeleteFunc(slices.Clone(m.pairs), func(p *pair) bool { return !p.plan.State.needsCopy() })
-	for _, step := range []func(*pair, context.Context) error{(*pair).copyMissing, (*pair).awaitIndexing, (*pair).finish} {
+	open := slices.DeleteFunc(slices.Clone(m.pairs), func(p *migratedPair) bool { return !p.plan.State.needsCopy() })
+	for _, step := range []func(*migratedPair, context.Context) error{(*migratedPair).copyMissing, (*migratedPair).awaitIndexing, (*migratedPair).finish} {
 		for _, p := range open {
 			if err := step(p, ctx); err != nil {
 				return fmt.Errorf("copying collection %s: %w", p.plan.Collection, err)

@@ -11,7 +11,7 @@ import (
 )
 
 // considerAdoption lets an empty collection, such as a declared one, become a copy.
-func (p *pair) considerAdoption(ctx context.Context) error {
+func (p *migratedPair) considerAdoption(ctx context.Context) error {
 	if !p.m.mayAdopt(p.plan.State) || p.peers == samePeers { // it may be the source, which is only read
 		return nil
 	}
@@ -23,7 +23,7 @@ func (p *pair) considerAdoption(ctx context.Context) error {
 }
 
 // adopt counts again, because other collections may have been copied for hours since the plan.
-func (p *pair) adopt(ctx context.Context) error {
+func (p *migratedPair) adopt(ctx context.Context) error {
 	empty, err := p.to.isEmpty(ctx)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func (p *pair) adopt(ctx context.Context) error {
 }
 
 // voidOtherRecord keeps the next pass of another source from deleting the points of this one as its surplus.
-func (p *pair) voidOtherRecord(ctx context.Context) error {
+func (p *migratedPair) voidOtherRecord(ctx context.Context) error {
 	if !p.ofAnotherSource || p.plan.State != foreignCollection {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (p *pair) voidOtherRecord(ctx context.Context) error {
 }
 
 // checkRecord reads the record again, because the run of another source may have voided it since the plan.
-func (p *pair) checkRecord(ctx context.Context) error {
+func (p *migratedPair) checkRecord(ctx context.Context) error {
 	info, err := p.to.c.Info(ctx)
 	if err != nil {
 		return fmt.Errorf("at the destination: %w", err)

@@ -30,7 +30,7 @@ func matchPeers(ofSource, ofDestination []string) peerMatch {
 }
 
 // comparePeers refuses a foreign collection on the source's own peers, unless a flag asks for it.
-func (p *pair) comparePeers(ctx context.Context) error {
+func (p *migratedPair) comparePeers(ctx context.Context) error {
 	peers, err := peersOf(ctx, p.to.db, p.to.name)
 	if err != nil {
 		return err
@@ -45,11 +45,11 @@ func (p *pair) comparePeers(ctx context.Context) error {
 // checkDistinct keeps two addresses of one cluster from ending with the verdict that both sides are equal. Where the peer
 // ids cannot tell, it looks at the source for a collection that it creates at the destination.
 func (m *migration) checkDistinct(ctx context.Context) error {
-	if !slices.ContainsFunc(m.pairs, func(p *pair) bool { return p.peers != otherPeers }) {
+	if !slices.ContainsFunc(m.pairs, func(p *migratedPair) bool { return p.peers != otherPeers }) {
 		return nil
 	}
 	// A copy that this command has created shows that the sides were distinct then.
-	suspicious := slices.ContainsFunc(m.pairs, func(p *pair) bool { return p.peers == samePeers && p.plan.State == foreignCollection })
+	suspicious := slices.ContainsFunc(m.pairs, func(p *migratedPair) bool { return p.peers == samePeers && p.plan.State == foreignCollection })
 	oneCluster := false
 	err := withScratchCollection(ctx, m.s, m.destination, func(name string) (err error) {
 		// A list would leave the collection out for a token that may not see it.

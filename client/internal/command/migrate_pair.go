@@ -5,36 +5,26 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/qdrant/go-client/qdrant"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/qdrant-shepherd/shepherd/client/internal/metadata"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
-	"github.com/qdrant-shepherd/shepherd/client/wait"
 )
 
-// pair is a collection of the source and its copy.
-type pair struct {
+// migratedPair is a collection of the source and its copy in the other cluster.
+type migratedPair struct {
+	pair
 	m      *migration
-	from   *origin
-	to     destination
 	record migrationRecord
-	plan   collectionPlan
-	// copyKeys are the shard keys of the copy, and keys those of either side. Without shard keys, they have one nil.
-	copyKeys, keys []any
-	// toWrite and surplus are what the last scan has found.
-	toWrite, surplus idFile
-	// scanned stands for the ids that the source had then.
-	scanned idSum
 	// ofAnotherSource is set if the collection at the destination has the record of another migration.
 	ofAnotherSource bool
 	peers           peerMatch
 }
 
 // openPair reads both sides, and changes nothing.
-func (m *migration) openPair(ctx context.Context, name string) (*pair, error) {
+func (m *migration) openPair(ctx context.Context, name string) (*migratedPair, error) {
 	if err := m.checkNames(name); err != nil {
 		return nil, err
 	}
@@ -50,8 +40,9 @@ func (m *migration) openPair(ctx context.Context, name string) (*pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &pair{
-		m: m, from: from, to: destination{s: m.s, db: m.destination, name: name},
+	from.pageSize, from.rounding = m.pageSize, m.rounding
+	p := &migratedPair{
+		m: m, s: m.s, files: m.files, from: from, to: destination{s: m.s, db: m.destination, name: name},
 		record: migrationRecord{Address: m.s.connection.Target, Peers: peers, Collection: name},
 		plan:   collectionPlan{Collection: name, State: newCopy, Points: int64(from.info.Points)},
 	}
@@ -100,23 +91,13 @@ func peersOf(ctx context.Context, db *vector.DB, collection string) ([]string, e
 }
 
 // readCopy reads the state and the schema of the collection at the destination.
-func (p *pair) readCopy(ctx context.Context) (err error) {
-	name := p.plan.Collection
-	if p.to.c, p.to.info, err = openToRead(ctx, p.to.db, name); err != nil {
-		return fmt.Errorf("at the destination: %w", err)
-	}
-	if err := checkTenantFilter(ctx, p.to.c, p.to.info, vector.Filter{}); err != nil {
-		return fmt.Errorf("at the destination: %w", err)
-	}
-	if wanted, found := vectorLayout(p.from.info.Raw), vectorLayout(p.to.info.Raw); wanted != found {
-		return fmt.Errorf("collection %s has %s at the source, but %s at the destination: delete it there, or name only other collections", name, wanted, found)
-	}
-	if err := p.to.checkModels(p.from.definition); err != nil {
+func (p *migratedPair) readCopy(ctx context.Context) error {
+	if err := p.openCopy(ctx, "delete it there, or name only other collections"); err != nil {
 		return err
 	}
 	stored, err := metadata.Read[migrationRecord](p.to.info.Raw, metadata.Migration)
 	if err != nil {
-		return fmt.Errorf("collection %s at the destination: %w", name, err)
+		return fmt.Errorf("collection %s at the destination: %w", p.to.name, err)
 	}
 	p.plan.State = p.m.stateOf(stored, p.record)
 	p.ofAnotherSource = p.plan.State == foreignCollection && stored != nil
@@ -124,38 +105,16 @@ func (p *pair) readCopy(ctx context.Context) (err error) {
 	if p.ofAnotherSource && stored.Address != p.record.Address {
 		p.plan.RecordedAddress = stored.Address
 	}
-	copied, err := readDefinition(ctx, p.to.db, name, p.to.info.Raw)
-	if err != nil {
-		return err
-	}
-	p.plan.Settings = changedSettings(p.from.Collection.request, copied.Collection.request)
-	p.copyKeys = copied.keys()
-	p.keys = append(slices.Clone(p.copyKeys), p.missingKeys()...)
 	p.planSchema()
 	return nil
 }
 
-func (p *pair) missingKeys() []any {
-	return slices.DeleteFunc(p.from.keys(), func(key any) bool { return key == nil || slices.Contains(p.copyKeys, key) })
-}
-
-func (p *pair) missingIndexes() (missing []*qdrant.CreateFieldIndexCollection) {
-	for _, index := range p.from.Indexes {
-		field := index.request.GetFieldName()
-		wanted, found := p.from.info.Raw.GetPayloadSchema()[field], p.to.info.Raw.GetPayloadSchema()[field]
-		if wanted.GetDataType() != found.GetDataType() || !proto.Equal(wanted.GetParams(), found.GetParams()) {
-			missing = append(missing, index.request)
-		}
-	}
-	return missing
-}
-
-func (p *pair) missingAliases() []string {
+func (p *migratedPair) missingAliases() []string {
 	name := p.plan.Collection
 	return slices.DeleteFunc(aliasesOf(name, p.m.sourceAliases), func(alias string) bool { return p.m.destinationAliases[alias] == name })
 }
 
-func (p *pair) planSchema() {
+func (p *migratedPair) planSchema() {
 	var lacks []string
 	for _, index := range p.missingIndexes() {
 		lacks = append(lacks, "the payload index "+index.GetFieldName())
@@ -175,7 +134,7 @@ func (p *pair) planSchema() {
 }
 
 // create leaves the payload indexes and shard keys to completeSchema, which a later run can repeat.
-func (p *pair) create(ctx context.Context) error {
+func (p *migratedPair) create(ctx context.Context) error {
 	record, err := metadata.Encode(p.record)
 	if err != nil {
 		return err
@@ -201,23 +160,8 @@ func (p *pair) create(ctx context.Context) error {
 	return nil
 }
 
-func (p *pair) completeSchema(ctx context.Context) error {
-	for _, key := range p.missingKeys() {
-		if err := p.to.c.CreateShardKey(ctx, key); err != nil {
-			return err
-		}
-		p.copyKeys = append(p.copyKeys, key)
-	}
-	for _, index := range p.missingIndexes() {
-		if err := createIndex(ctx, p.to.db, p.to.name, index); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // setAliases comes after the points, so that no alias leads to a partial copy. It is the last part of the schema.
-func (p *pair) setAliases(ctx context.Context) error {
+func (p *migratedPair) setAliases(ctx context.Context) error {
 	for _, alias := range p.missingAliases() {
 		if err := p.to.db.Alias(ctx, alias, p.to.name); err != nil {
 			return err
@@ -228,24 +172,7 @@ func (p *pair) setAliases(ctx context.Context) error {
 	return nil
 }
 
-// awaitIndexing turns the optimizers on again after a run that was killed. Opening the collection does that, once the
-// mark of that run has expired.
-func (p *pair) awaitIndexing(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
-	defer cancel()
-	return wait.Until(ctx, "its optimizers", wait.Options{Every: time.Second}, func(ctx context.Context) error {
-		if err := p.to.open(ctx); err != nil {
-			return err
-		}
-		if vector.DeferredSince(p.to.info.Raw).IsZero() {
-			return nil
-		}
-		p.m.s.noteOnce("waiting up to two minutes to turn on the optimizers of collection %s, which an earlier run has turned off", p.to.name)
-		return errors.New("another load has turned them off")
-	})
-}
-
-func (p *pair) finish(ctx context.Context) error {
+func (p *migratedPair) finish(ctx context.Context) error {
 	if err := p.setAliases(ctx); err != nil {
 		return err
 	}

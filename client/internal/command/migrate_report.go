@@ -47,7 +47,7 @@ type collectionPlan struct {
 	movesAlias, named, mayRound bool
 }
 
-func (p collectionPlan) differs() bool { return p.Missing+p.Changed+p.Surplus > 0 || len(p.Lacks) > 0 }
+func (p collectionPlan) differs() bool { return p.total() > 0 || len(p.Lacks) > 0 }
 
 func (p collectionPlan) unproven() bool {
 	rounds := len(p.Rounded) > 0 && !p.mayRound
@@ -121,7 +121,7 @@ func (r migrationReport) table() string {
 
 func (p collectionPlan) remarks() (remarks []string) {
 	if len(p.Examples) > 0 {
-		remarks = append(remarks, "for example, "+strings.Join(p.Examples, ", "))
+		remarks = append(remarks, p.examples())
 	}
 	if len(p.Lacks) > 0 {
 		remarks = append(remarks, "the destination lacks "+strings.Join(p.Lacks, ", "))

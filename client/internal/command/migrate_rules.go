@@ -123,18 +123,24 @@ func chooseCollections(named, available []string) ([]string, error) {
 	return slices.Compact(slices.Sorted(slices.Values(named))), nil
 }
 
-// doubtOf returns why reads may not show all points of a collection, or "".
-func doubtOf(info *qdrant.CollectionInfo) string {
-	queue := info.GetUpdateQueue()
+// unfinishedIn returns what is still filling a collection, or "".
+func unfinishedIn(info *qdrant.CollectionInfo) string {
 	switch {
 	case info.GetConfig().GetMetadata()[restoreMark] != nil:
 		return "a restore into the source has not finished"
 	case !vector.DeferredSince(info).IsZero():
 		return "a load into the source has not finished"
-	case queue.GetLength() > 0 || queue.GetDeferredPoints() > 0:
-		return "the source has writes that its reads do not show yet"
 	}
 	return ""
+}
+
+// doubtOf returns why reads may not show all points of a collection, or "".
+func doubtOf(info *qdrant.CollectionInfo) string {
+	doubt, queue := unfinishedIn(info), info.GetUpdateQueue()
+	if doubt == "" && queue.GetLength()+queue.GetDeferredPoints() > 0 {
+		return "the source has writes that its reads do not show yet"
+	}
+	return doubt
 }
 
 // vectorLayout describes what two collections must have in common to hold the same points.

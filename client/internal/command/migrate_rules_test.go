@@ -92,8 +92,8 @@ func TestDiffPoints(t *testing.T) {
 		{"2a 1a", "2a 3a", "failed"},
 	} {
 		var found []string
-		err := diffPoints(pointsOf(c.source), pointsOf(c.destination), nil, func(d difference) error {
-			found = append(found, fmt.Sprintf("%s %s", d.id, d.kind))
+		err := diffPoints(pointsOf(c.source), pointsOf(c.destination), samePointIn(nil), func(d difference) error {
+			found = append(found, fmt.Sprintf("%s %s", d.ID, d.Kind))
 			return nil
 		})
 		if err != nil {

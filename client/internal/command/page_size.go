@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
@@ -14,10 +15,21 @@ const (
 	firstPage = 16
 )
 
-// pager chooses the number of points of each read from the bytes of the one before.
-type pager struct{ most, next int }
+// pager chooses the number of points of each read from the bytes of the one before. Concurrent reads may share it.
+type pager struct {
+	most, bytes int
+	next        atomic.Int64
+}
 
-func newPager(most int) *pager { return &pager{most: most, next: min(most, firstPage)} }
+func newPager(most int) *pager {
+	p := &pager{most: most, bytes: pageBytes}
+	p.setSize(firstPage)
+	return p
+}
+
+func (p *pager) size() int { return int(p.next.Load()) }
+
+func (p *pager) setSize(points int) { p.next.Store(int64(max(1, min(p.most, points)))) }
 
 func (p *pager) saw(page []document) {
 	if len(page) == 0 {
@@ -28,7 +40,7 @@ func (p *pager) saw(page []document) {
 		bytes += bytesOf(one.Payload) + bytesOf(one.Vectors)
 	}
 	// A small page says little about the next ones, so they grow in steps.
-	p.next = max(1, min(p.most, 8*p.next, pageBytes/(1+bytes/len(page))))
+	p.setSize(min(8*p.size(), p.bytes/(1+bytes/len(page))))
 }
 
 // bytesOf estimates the memory of a value while it is decoded.
@@ -58,16 +70,16 @@ func bytesOf(value any) int {
 }
 
 func (p *pager) page(ctx context.Context, c *vector.Collection[document], filter vector.Filter, from vector.ID, options []vector.Option) (vector.Page[document], error) {
-	page, err := c.Page(ctx, filter, append(slices.Clip(options), vector.From(from), vector.PageSize(p.next))...)
+	page, err := c.Page(ctx, filter, append(slices.Clip(options), vector.From(from), vector.PageSize(p.size()))...)
 	p.saw(page.Documents)
 	return page, err
 }
 
 // scroll yields all points in the order of their ids.
-func (p *pager) scroll(ctx context.Context, c *vector.Collection[document], options []vector.Option) documents {
+func (p *pager) scroll(ctx context.Context, c *vector.Collection[document]) documents {
 	return func(yield func(document, error) bool) {
 		for from := new(vector.ID); from != nil; {
-			page, err := p.page(ctx, c, vector.Filter{}, *from, options)
+			page, err := p.page(ctx, c, vector.Filter{}, *from, nil)
 			if err != nil {
 				yield(document{}, err)
 				return
@@ -84,10 +96,10 @@ func (p *pager) scroll(ctx context.Context, c *vector.Collection[document], opti
 func (p *pager) get(ctx context.Context, c *vector.Collection[document], ids []vector.ID) documents {
 	return func(yield func(document, error) bool) {
 		for rest := ids; len(rest) > 0; {
-			asked := min(p.next, len(rest))
+			asked := min(p.size(), len(rest))
 			page, err := c.Get(ctx, rest[:asked]...)
 			if err != nil && asked > 1 && strings.Contains(err.Error(), "larger than max") {
-				p.next = min(asked/2, firstPage)
+				p.setSize(min(asked/2, firstPage))
 				continue
 			}
 			if err != nil {

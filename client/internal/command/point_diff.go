@@ -7,6 +7,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/qdrant/go-client/qdrant"
 
@@ -23,8 +24,16 @@ const (
 )
 
 type difference struct {
-	id   vector.ID
-	kind differenceKind
+	ID       vector.ID      `json:"id"`
+	ShardKey any            `json:"shard_key,omitempty"`
+	Kind     differenceKind `json:"kind"`
+}
+
+func (d difference) String() string {
+	if d.ShardKey == nil {
+		return fmt.Sprintf("point %s is %s", d.ID, d.Kind)
+	}
+	return fmt.Sprintf("point %s of shard key %v is %s", d.ID, d.ShardKey, d.Kind)
 }
 
 // tally counts differences, and keeps the first as examples.
@@ -35,8 +44,8 @@ type tally struct {
 	Examples []string `json:"examples,omitempty"`
 }
 
-func (t *tally) add(d difference, shardKey any) {
-	switch d.kind {
+func (t *tally) add(d difference) {
+	switch d.Kind {
 	case missingPoint:
 		t.Missing++
 	case changedPoint:
@@ -45,41 +54,45 @@ func (t *tally) add(d difference, shardKey any) {
 		t.Surplus++
 	}
 	const mostExamples = 5
-	if len(t.Examples) == mostExamples {
-		return
+	if len(t.Examples) < mostExamples {
+		t.Examples = append(t.Examples, d.String())
 	}
-	point := "point " + d.id.String()
-	if shardKey != nil {
-		point += fmt.Sprintf(" of shard key %v", shardKey)
-	}
-	t.Examples = append(t.Examples, fmt.Sprintf("%s is %s", point, d.kind))
 }
 
+func (t tally) total() int64 { return t.Missing + t.Changed + t.Surplus }
+
+func (t tally) examples() string { return "for example, " + strings.Join(t.Examples, ", ") }
+
+// identified is a point, or what stands for one.
+type identified interface{ pointID() vector.ID }
+
+func (d document) pointID() vector.ID { return d.ID }
+
 // orderedReader looks at one point of a sequence whose ids must rise. Otherwise a point would seem surplus that is not.
-type orderedReader struct {
-	next  func() (document, error, bool)
-	point document
+type orderedReader[P identified] struct {
+	next  func() (P, error, bool)
+	point P
 	has   bool
 	err   error
 }
 
-func (r *orderedReader) advance() {
-	before, had := r.point.ID, r.has
+func (r *orderedReader[P]) advance() {
+	before, had := r.point.pointID(), r.has
 	r.point, r.err, r.has = r.next()
 	areBothRead := had && r.has && r.err == nil
-	if areBothRead && r.point.ID.Compare(before) <= 0 {
-		r.err = fmt.Errorf("the server returns point %s after %s, and not in the order of the ids", r.point.ID, before)
+	if areBothRead && r.point.pointID().Compare(before) <= 0 {
+		r.err = fmt.Errorf("the server returns point %s after %s, and not in the order of the ids", r.point.pointID(), before)
 	}
 }
 
 // diffPoints merges two sequences in the order of their ids, and reports each difference. It stops at the first error.
-func diffPoints(source, destination documents, dense map[string]*qdrant.VectorParams, report func(difference) error) error {
+func diffPoints[P identified](source, destination iter.Seq2[P, error], same func(original, copied P) bool, report func(difference) error) error {
 	nextOfSource, stopSource := iter.Pull2(source)
 	defer stopSource()
 	nextOfDestination, stopDestination := iter.Pull2(destination)
 	defer stopDestination()
-	from := &orderedReader{next: nextOfSource}
-	to := &orderedReader{next: nextOfDestination}
+	from := &orderedReader[P]{next: nextOfSource}
+	to := &orderedReader[P]{next: nextOfDestination}
 	from.advance()
 	to.advance()
 	for from.has || to.has {
@@ -89,8 +102,8 @@ func diffPoints(source, destination documents, dense map[string]*qdrant.VectorPa
 		if to.err != nil {
 			return fmt.Errorf("at the destination: %w", to.err)
 		}
-		found := takeLowest(from, to, dense)
-		if found.kind == "" {
+		found := takeLowest(from, to, same)
+		if found.Kind == "" {
 			continue
 		}
 		if err := report(found); err != nil {
@@ -101,23 +114,27 @@ func diffPoints(source, destination documents, dense map[string]*qdrant.VectorPa
 }
 
 // takeLowest moves both sides behind their lowest id. The result has no kind if that point is equal.
-func takeLowest(from, to *orderedReader, dense map[string]*qdrant.VectorParams) difference {
+func takeLowest[P identified](from, to *orderedReader[P], same func(original, copied P) bool) difference {
 	original, copied := from.point, to.point
-	order := original.ID.Compare(copied.ID)
+	order := original.pointID().Compare(copied.pointID())
 	switch {
 	case !to.has || from.has && order < 0:
 		from.advance()
-		return difference{original.ID, missingPoint}
+		return difference{ID: original.pointID(), Kind: missingPoint}
 	case !from.has || order > 0:
 		to.advance()
-		return difference{copied.ID, surplusPoint}
+		return difference{ID: copied.pointID(), Kind: surplusPoint}
 	}
 	from.advance()
 	to.advance()
-	if samePoint(original, copied, dense) {
+	if same(original, copied) {
 		return difference{}
 	}
-	return difference{original.ID, changedPoint}
+	return difference{ID: original.pointID(), Kind: changedPoint}
+}
+
+func samePointIn(dense map[string]*qdrant.VectorParams) func(original, copied document) bool {
+	return func(original, copied document) bool { return samePoint(original, copied, dense) }
 }
 
 func samePoint(original, copied document, dense map[string]*qdrant.VectorParams) bool {
