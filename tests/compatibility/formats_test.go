@@ -10,13 +10,18 @@ import (
 
 	snapshotv1 "github.com/kubernetes-csi/external-snapshotter/client/v8/apis/volumesnapshot/v1"
 	snapshotfake "github.com/kubernetes-csi/external-snapshotter/client/v8/clientset/versioned/fake"
+	"github.com/qdrant/go-client/qdrant"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
+	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/client/vectorcommand"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
@@ -148,4 +153,47 @@ func pointsOf(t *testing.T, server *clusterapi.Client, name string, shard cluste
 			return all
 		}
 	}
+}
+
+// TestAStoredCopy has a copy with the points 1 to 3, of which its source has deleted one since.
+func TestAStoredCopy(t *testing.T) {
+	t.Parallel()
+	target := qdranttest.Start(t, 1, qdranttest.Options{}).Target()
+	db, err := vector.Connect(t.Context(), vector.Config{Target: target})
+	require.NoError(t, err)
+	defer func() { assert.NoError(t, db.Close()) }()
+	run := func(line, input string) (code int, said string) {
+		var out strings.Builder
+		streams := commandline.Streams{In: strings.NewReader(input), Out: &out, Err: &out}
+		root := vectorcommand.Root("test", func(string) string { return "" }, streams)
+		return commandline.Run(t.Context(), root, strings.Fields(line+" --target "+target), streams), out.String()
+	}
+	for name, rows := range map[string]string{"docs_v1": "", "docs_v2": "3,[3 1]\n"} {
+		code, said := run("load - --format csv --collection "+name, "id,vector\n1,[1 2]\n2,[2 1]\n"+rows)
+		require.Zero(t, code, said)
+	}
+	require.NoError(t, db.Alias(t.Context(), "docs", "docs_v1"))
+	var stored map[string]map[string]any
+	require.NoError(t, json.Unmarshal(read(t, formats, "copy.json"), &stored))
+	marks := map[string]any{}
+	for key, record := range stored {
+		for field, value := range record {
+			if number, is := value.(float64); is {
+				record[field] = int64(number)
+			}
+		}
+		marks[key] = record
+	}
+	set := func(metadata map[string]any) {
+		require.NoError(t, db.Raw().UpdateCollection(t.Context(), &qdrant.UpdateCollection{CollectionName: "docs_v2", Metadata: qdrant.NewValueMap(metadata)}))
+	}
+
+	set(marks)
+	_, said := run("copy docs_v1 docs_v2", "")
+	assert.Contains(t, said, "an alias has pointed to collection docs_v2")
+	set(map[string]any{"copy_promoted": nil})
+	code, said := run("copy docs_v1 docs_v2 --alias docs", "")
+	assert.Zero(t, code, said)
+	assert.Contains(t, said, "copied 0 documents and deleted 1")
+	assert.NotContains(t, said, "vector verify")
 }

@@ -53,7 +53,7 @@ func (w *world) promote() bool {
 		require.True(w.t, w.vector("copy", from, to))
 		w.collections[to] = maps.Clone(w.collections[from])
 	}
-	if !w.vector("promote", to, "--alias=chats", "--recall=0", "--allow-degenerate") {
+	if !w.vector("promote", to, "--alias=chats", "--recall=0", "--allow-degenerate", fmt.Sprint("--allow-differences=", !copies)) {
 		return false
 	}
 	if !copies {

@@ -13,6 +13,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
+// copyPageSize is the default of --page-size.
+const copyPageSize = 500
+
 // copying holds the flags of the subcommand.
 type copying struct {
 	otherCluster
@@ -20,6 +23,7 @@ type copying struct {
 	pageSize, shards, replicas int
 	vectorName, output         string
 	onlyMissing, exact         bool
+	deleteSurplus              bool
 	// promotion has the flags for an alias that is in use.
 	promotion promoteOptions
 	to        destination
@@ -32,8 +36,12 @@ func copyCommand(p Process) *cobra.Command {
 	cmd := command(p, "copy FROM TO", "Copy a collection within a cluster, or to another one", commandline.Arguments(2, 2), c.define, c.run)
 	cmd.Long = "Copy the documents of collection FROM to collection TO. TO is created with the settings, payload indexes and shard keys of FROM\n" +
 		"if it does not exist. With --embed, one vector is computed again from a payload field, for example with another model.\n\n" +
-		"With --alias, programs that use the alias change to the copy at the end. Documents that are written meanwhile may or may not be\n" +
-		"copied. Running the command again copies everything again. To move to another cluster, use vector migrate.\n\n" +
+		"Within a cluster, the new collection records its source, and the writers can go on. Running the command again writes what differs,\n" +
+		"deletes what FROM no longer has, and says how long the last pass will take. It is refused once an alias has moved to TO.\n" +
+		"With --alias, the command runs the last pass, for which the writers must pause, and moves the alias if FROM has not changed.\n" +
+		"It then reads FROM once more, and fails with the IDs of late writes. Run vector verify on TO before the pause.\n\n" +
+		"With --embed, --filter, --update, --only-missing or --to, and into a collection that it has not made from FROM, the command deletes\n" +
+		"nothing, and documents that are written meanwhile may or may not be copied. To move to another cluster, use vector migrate.\n\n" +
 		"With --only-missing, no point of TO changes, even while applications write to it."
 	return cmd
 }
@@ -50,10 +58,12 @@ func (c *copying) define(f *commandline.Set) {
 	f.StringVar(&c.alias, "alias", "", "alias to point to TO when all documents are there; vector rollback switches it back")
 	f.Uint64Var(&c.promotion.minPoints, "min-points", 1, "with an --alias in use: least number of points; without this flag, half of those in use")
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
+	f.BoolVar(&c.promotion.allowDifferences, "allow-differences", false, "with --alias: move it although FROM changes during the last pass, and look for no late writes")
+	f.BoolVar(&c.deleteSurplus, "delete", false, "further pass: delete the points that FROM lacks even if others have changed the copy, or if they are more than half of it")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
 	f.BoolVar(&c.exact, "exact", false, "refuse a copy that would change vectors, and a FROM that does not show all its points yet; --exact=false implies --allow-rounding")
-	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages")
+	f.IntVar(&c.pageSize, "page-size", copyPageSize, "most documents in a request that reads; large ones come in smaller pages")
 }
 
 // check reads the flags.
@@ -73,6 +83,8 @@ func (c *copying) check(s *settings, from, to string) error {
 		return commandline.Usage("FROM and TO are the same collection")
 	case c.onlyMissing && (c.to.update || c.to.overwrite):
 		return commandline.Usage("--only-missing changes no stored point: remove --update and --overwrite")
+	case c.deleteSurplus && !c.copiesUnchanged():
+		return commandline.Usage("--delete is for a copy of all points within a cluster: remove --embed, --filter, --update, --only-missing and --to")
 	}
 	c.settleExactness(s.flags.Changed("exact"))
 	if err := c.otherCluster.check(s.flags); err != nil {
@@ -121,14 +133,32 @@ func (c *copying) run(ctx context.Context, s *settings, args []string) (err erro
 	if err := c.to.find(ctx, s, other, to); err != nil {
 		return err
 	}
+	return c.copyFrom(ctx, s, source)
+}
+
+func (c *copying) copyFrom(ctx context.Context, s *settings, source *origin) error {
+	if err := c.checkDestination(ctx, source); err != nil {
+		return err
+	}
+	passes, err := c.findPasses(ctx, s, source)
+	switch {
+	case err != nil:
+		return err
+	case passes != nil:
+		return passes.run(ctx, source)
+	case c.deleteSurplus:
+		return fmt.Errorf("nothing is copied: --delete needs a collection that this command has made from %s, and %s is none", source.c.Name(), c.to.name)
+	}
+	if err := c.markShared(ctx); err != nil {
+		return err
+	}
 	if err := c.prepare(ctx, s, source); err != nil {
 		return err
 	}
 	return c.copy(ctx, s, source)
 }
 
-// prepare creates the collection, or checks that the copy erases no vectors in it.
-func (c *copying) prepare(ctx context.Context, s *settings, source *origin) error {
+func (c *copying) checkDestination(ctx context.Context, source *origin) error {
 	if c.to.c == nil && !vector.DeferredSince(source.info.Raw).IsZero() {
 		return fmt.Errorf("creating collection %s: a load has delayed the index of the other one: try again when it is over", c.to.name)
 	}
@@ -137,15 +167,18 @@ func (c *copying) prepare(ctx context.Context, s *settings, source *origin) erro
 			return err
 		}
 	}
-	if c.alias != "" {
-		collections, err := c.to.db.Collections(ctx)
-		if err != nil {
-			return err
-		}
-		if err := checkAliasName(c.alias, collections); err != nil {
-			return err
-		}
+	if c.alias == "" {
+		return nil
 	}
+	collections, err := c.to.db.Collections(ctx)
+	if err != nil {
+		return err
+	}
+	return checkAliasName(c.alias, collections)
+}
+
+// prepare creates the collection, or checks that the copy erases no vectors in it.
+func (c *copying) prepare(ctx context.Context, s *settings, source *origin) error {
 	if c.embedding.field != "" {
 		if err := c.prepareEmbedding(ctx, s, source); err != nil {
 			return err
@@ -194,11 +227,15 @@ func (c *copying) connectEmbedding(ctx context.Context, s *settings, source *ori
 	return c.embedding.checkInherited(ctx, *ofSource)
 }
 
+func (c *copying) create(ctx context.Context, source *origin) error {
+	source.noteUnknown(source.s, "collection "+source.c.Name())
+	source.setShards(c.shards, c.replicas, 0)
+	return c.to.createCopy(ctx, source.definition)
+}
+
 func (c *copying) createOrProtect(ctx context.Context, source *origin) error {
 	if c.to.c == nil {
-		source.noteUnknown(source.s, "collection "+source.c.Name())
-		source.setShards(c.shards, c.replicas, 0)
-		return c.to.createCopy(ctx, source.definition)
+		return c.create(ctx, source)
 	}
 	source.s.noteNotCreated(c.to.name, "shards", "replication-factor")
 	if err := c.to.checkModels(source.definition); err != nil {
@@ -258,6 +295,7 @@ func (c *copying) copy(ctx context.Context, s *settings, source *origin) error {
 	if err != nil {
 		return err
 	}
+	markServed(ctx, s, c.to.db, moved.Collection, moved.Before)
 	if c.output == "json" {
 		return writeJSON(s.process.Out, copied{Collection: c.to.name, Copied: stats.Documents, Points: stats.Points, Counts: moved.Counts})
 	}
@@ -274,8 +312,12 @@ type copied struct {
 	Collection string `json:"collection"`
 	Copied     int    `json:"copied"`
 	Points     uint64 `json:"points"`
-	// Counts is set if --alias has replaced a collection.
-	Counts *replacement `json:"counts,omitempty"`
+	Deleted    int64  `json:"deleted,omitempty"`
+	// LastPassSeconds is what a further pass expects the last one to take.
+	LastPassSeconds float64 `json:"last_pass_seconds,omitempty"`
+	// Counts is set if --alias has replaced a collection, and Late if the source has changed after that.
+	Counts *replacement  `json:"counts,omitempty"`
+	Late   *sourceChange `json:"late,omitempty"`
 }
 
 func (c *copying) write(ctx context.Context, source *origin) (vector.LoadStats, error) {

@@ -91,7 +91,8 @@ func TestACopyIntoTheAliasKeepsTheWayBack(t *testing.T) {
 	s.line("load rows.jsonl --collection a")
 	s.line("copy a v1 --alias live")
 	s.line("copy a v2 --alias live")
-	s.line("copy a live --alias live")
+	s.refuses("copy a live --alias live", "alias live points to collection v2")
+	s.line("copy a live --alias live --update")
 	assert.Equal(t, map[string]string{"live": "v2", "live_previous": "v1"}, s.aliases())
 }
 

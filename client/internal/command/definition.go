@@ -99,7 +99,9 @@ func creationOf(info *qdrant.CollectionInfo, version string) *qdrant.CreateColle
 	newapi.Rescoring.Copy(request, config)
 	newapi.IDMemory.Copy(request, params)
 	removeShepherdMarks(request)
-	delete(request.Metadata, metadata.Migration)
+	for _, key := range []string{metadata.Migration, metadata.Copy, metadata.CopyVerified, metadata.CopyPromoted} {
+		delete(request.Metadata, key)
+	}
 	if !vector.DeferredSince(info).IsZero() { // by a load, which will not restore the index of a copy
 		setOptimizerThreads(request, nil)
 		delete(request.Metadata, metadata.Deferral)

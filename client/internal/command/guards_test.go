@@ -152,7 +152,7 @@ func TestOnlyAVerifiedCollectionIsPromoted(t *testing.T) {
 	}
 
 	defer s.cluster.Server(0).FailCalls(qdranttest.CallFault{Method: "Upsert", Code: codes.PermissionDenied, Message: "no"})()
-	s.refuses("copy v1 v3 --alias docs", "starts over")
+	s.refuses("copy v1 v3 --alias docs", "the same command continues")
 	assert.Equal(t, "v2", s.aliases()["docs"], "a copy that fails switches no alias")
 }
 

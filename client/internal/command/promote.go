@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -25,9 +26,13 @@ type switched struct {
 	Verification *verdict `json:"verification,omitempty"`
 	// Counts is set if the alias was to leave a collection that could be counted.
 	Counts *replacement `json:"counts,omitempty"`
+	// Late is set if the source of a copy has changed after the move.
+	Late *sourceChange `json:"late,omitempty"`
 }
 
-func (r switched) String() string {
+func (r switched) String() string { return r.move() + r.lateWrites() }
+
+func (r switched) move() string {
 	text := cmp.Or(r.Verification, &verdict{}).String()
 	if r.Counts != nil {
 		text += r.Counts.String()
@@ -43,11 +48,20 @@ func (r switched) String() string {
 	return text + fmt.Sprintf("alias %s points to %s instead of %s\n", r.Alias, r.Collection, r.Before)
 }
 
+// lateWrites has a line for each point that a late write has changed at the source.
+func (r switched) lateWrites() string {
+	var b strings.Builder
+	for _, d := range cmp.Or(r.Late, &sourceChange{}).Points {
+		fmt.Fprintf(&b, "late write: %s in %s\n", d, r.Collection)
+	}
+	return b.String()
+}
+
 // promoteOptions holds the flags of promote and rollback.
 type promoteOptions struct {
 	verifyOptions
-	alias        string
-	allowChanges bool
+	alias                          string
+	allowChanges, allowDifferences bool
 }
 
 func (o *promoteOptions) defineAlias(f *commandline.Set) {
@@ -61,9 +75,11 @@ func promoteCommand(p Process) *cobra.Command {
 		o.define(f)
 		o.defineAlias(f)
 		f.BoolVar(&o.allowChanges, "allow-changes", false, "accept a lost vector, payload index or shard key, and another size or distance")
+		f.BoolVar(&o.allowDifferences, "allow-differences", false, "accept a copy of vector copy whose points differ from those of its source")
 	}
 	cmd := command(p, "promote COLLECTION --alias NAME", "Verify a collection, and switch an alias to it", commandline.Arguments(1, 1), define, o.promote)
 	cmd.Long = "Run the checks of vector verify, compare with the collection in use, and switch the alias if all pass. Otherwise the exit code is 1.\n" +
+		"A copy that vector copy has made within the cluster must also equal its source, which is read once more for late writes afterwards.\n" +
 		"The former collection stays, with the alias NAME" + previousSuffix + ". Running the command again changes nothing."
 	return cmd
 }
@@ -103,24 +119,44 @@ func (o *promoteOptions) promote(ctx context.Context, s *settings, args []string
 	if err != nil {
 		return err
 	}
+	record, err := o.sourceToEqual(ctx, s, db, args[0], collections)
+	if err != nil {
+		return err
+	}
+	if record == nil || !v.Passed {
+		return o.switchIfPassed(ctx, s, db, v, nil)
+	}
+	return withIDFiles(func(files *idFiles) error {
+		p, err := checkSource(ctx, s, db, *record, files, &v)
+		if err != nil {
+			return err
+		}
+		return o.switchIfPassed(ctx, s, db, v, p)
+	})
+}
+
+// switchIfPassed ends a promotion. p is nil unless the collection has been compared with its source.
+func (o *promoteOptions) switchIfPassed(ctx context.Context, s *settings, db *vector.DB, v verdict, p *pair) error {
 	aliases, err := db.Aliases(ctx)
 	if err != nil {
 		return err
 	}
-	if err := o.compare(ctx, s, db, aliases[o.alias], &v); err != nil {
+	inUse := aliases[o.alias]
+	if err := o.compare(ctx, s, db, inUse, &v); err != nil {
 		return err
 	}
-	inUse := aliases[o.alias]
 	result := switched{Alias: o.alias, Collection: inUse, Before: inUse, Verification: &v}
-	result.Counts = countReplacement(ctx, s, db, inUse, args[0])
-	if v.Passed {
-		if err := switchAlias(ctx, db, o.alias, result.Before, args[0]); err != nil {
-			return err
-		}
-		result.Collection = args[0]
-		result.warnOfCounts(s)
+	result.Counts = countReplacement(ctx, s, db, inUse, v.Collection)
+	if !v.Passed {
+		return errors.Join(writeResult(s, o.output, result), v.err())
 	}
-	return errors.Join(writeResult(s, o.output, result), v.err())
+	if err := switchAlias(ctx, db, o.alias, result.Before, v.Collection); err != nil {
+		return err
+	}
+	result.Collection = v.Collection
+	result.warnOfCounts(s)
+	err = result.complete(ctx, s, db, p)
+	return errors.Join(writeResult(s, o.output, result), err)
 }
 
 // checkAliasName refuses an alias whose name, or that of its way back, belongs to a collection.
@@ -180,5 +216,6 @@ func (o *promoteOptions) rollback(ctx context.Context, s *settings, _ []string) 
 	if err := db.Alias(ctx, o.alias, result.Collection); err != nil {
 		return err
 	}
+	markServed(ctx, s, db, result.Before)
 	return writeResult(s, o.output, result)
 }

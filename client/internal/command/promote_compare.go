@@ -134,7 +134,6 @@ func (o *promoteOptions) compare(ctx context.Context, s *settings, db *vector.DB
 	if !found.Passed {
 		found.Detail = fmt.Sprintf("compared with %s, %s; --allow-changes promotes it all the same", inUse, strings.Join(breaks, ", "))
 	}
-	v.Checks = append(v.Checks, found)
-	v.Passed = v.err() == nil
+	v.add(found)
 	return nil
 }

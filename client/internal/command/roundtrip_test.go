@@ -79,6 +79,9 @@ func (s realServer) dump(name string, keys ...string) []any {
 	config := info["config"].(map[string]any)
 	// The place of the payload has two spellings.
 	delete(config["params"].(map[string]any), "payload")
+	if records, has := config["metadata"].(map[string]any); has {
+		delete(records, "copied_from")
+	}
 	all := []any{config, slices.Sorted(maps.Keys(info["payload_schema"].(map[string]any))), s.rest("GET", "/collections/"+name+"/cluster", "")["shard_count"]}
 	for _, key := range keys {
 		for offset := []byte("0"); string(offset) != "null"; {

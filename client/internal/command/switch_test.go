@@ -57,7 +57,7 @@ func TestAPromotionSaysWhatItWouldDrop(t *testing.T) {
 	s.line("copy v2 v3")
 	writeText(t, "later.csv", "id,vector\n3,[1 4]\n")
 	s.line("load later.csv --collection docs")
-	assert.Regexp(t, "WARNING: v3 has 2 points, but v2 has 3 points.*rollback --alias docs", s.line("promote v3 --alias docs --recall 0"))
+	assert.Regexp(t, "WARNING: v3 has 2 points, but v2 has 3 points.*rollback --alias docs", s.line("promote v3 --alias docs --recall 0 --allow-differences"))
 	assert.Contains(t, s.line("copy v2 v4 --alias docs"), "WARNING: v4 has 3 points, but v3 has 2 points")
 
 	want := &replacement{InUse: pointCount{Collection: "v4", Points: 3}, Next: pointCount{Collection: "v1", Points: 2}}

@@ -14,12 +14,18 @@ import (
 
 // forwardWith serves a cluster at another address, and changes its descriptions of collections.
 func forwardWith(t *testing.T, to *grpc.ClientConn, change func(*qdrant.CollectionInfo)) string {
+	return forward(t, to, func(string) {}, change)
+}
+
+// forward also calls before with the method of each call.
+func forward(t *testing.T, to *grpc.ClientConn, before func(method string), change func(*qdrant.CollectionInfo)) string {
 	server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 		method, _ := grpc.MethodFromServerStream(stream)
 		request := &emptypb.Empty{}
 		if err := stream.RecvMsg(request); err != nil {
 			return err
 		}
+		before(method)
 		var response proto.Message = &emptypb.Empty{}
 		if method == "/qdrant.Collections/Get" {
 			response = &qdrant.GetCollectionInfoResponse{}

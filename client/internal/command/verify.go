@@ -10,6 +10,7 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/qdrant-shepherd/shepherd/client/commandline"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
@@ -48,7 +49,8 @@ func verifyCommand(p Process) *cobra.Command {
 	o := &verifyOptions{}
 	cmd := command(p, "verify COLLECTION", "Check the count, index, recall and expected hits of a collection", commandline.Arguments(1, 1), o.define, o.run)
 	cmd.Long = "Wait for the index of a collection, and check its count, index, scores, vectors, recall and expected hits. The exit code is 1 if a check fails. " +
-		"It also measures the recall with filters on each indexed field.\n\n" +
+		"It also measures the recall with filters on each indexed field.\n" +
+		"In a copy that vector copy has made, it records the result, so that the last pass does without these checks.\n\n" +
 		"Each line of --queries has a text, a vector or the ID of a point (like), and the IDs that must be among the hits:\n\n" +
 		`  {"text": "my disk is too small", "expect": [17, "grow.md"]}`
 	return cmd
@@ -68,6 +70,13 @@ func (o *verifyOptions) define(f *commandline.Set) {
 	f.DurationVar(&o.wait, "wait", time.Hour, "how long to wait for the index")
 	f.StringVar(&o.output, "output", "text", "text or json")
 	o.embedding.define(f)
+}
+
+// defaultChecks returns the options of vector verify without flags.
+func defaultChecks() *verifyOptions {
+	o := &verifyOptions{}
+	o.define(commandline.Of(pflag.NewFlagSet("verify", pflag.ContinueOnError)))
+	return o
 }
 
 func (o *verifyOptions) check() error {
@@ -94,6 +103,7 @@ func (o *verifyOptions) run(ctx context.Context, s *settings, args []string) (er
 	if err != nil {
 		return err
 	}
+	markVerified(ctx, s, db, v)
 	return errors.Join(writeResult(s, o.output, v), v.err())
 }
 
@@ -216,6 +226,14 @@ func (o *verifyOptions) judgeRecall(m tune.Measurement, ofTenants bool) finding 
 	}
 	return f
 }
+
+func (v *verdict) add(found finding) {
+	v.Checks = append(v.Checks, found)
+	v.Passed = v.err() == nil
+}
+
+// points returns what the first check has counted.
+func (v verdict) points() uint64 { return uint64(v.Checks[0].Value) }
 
 func (v verdict) err() error {
 	if at := slices.IndexFunc(v.Checks, func(f finding) bool { return !f.Passed }); at >= 0 {

@@ -28,6 +28,13 @@ const Deferral = "indexing_deferred"
 // Migration is the key of the record of a collection that vector migrate has created.
 const Migration = "migrated_from"
 
+// The keys of a copy within a cluster: its record, and the marks that it has been verified, and has had an alias.
+const (
+	Copy         = "copied_from"
+	CopyVerified = "copy_verified"
+	CopyPromoted = "copy_promoted"
+)
+
 // TenantFilter is the key of the mark of a copy that gets require_tenant_filter when it is complete.
 const TenantFilter = "tenant_filter_postponed"
 
