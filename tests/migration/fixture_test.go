@@ -1,4 +1,4 @@
-// Package migration tests docs/operations/migrate.md with real servers.
+// Package migration tests docs/operations/migrate.md and change-shards.md with real servers.
 package migration
 
 import (

@@ -59,7 +59,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.Uint64Var(&c.promotion.minPoints, "min-points", 1, "with an --alias in use: least number of points; without this flag, half of those in use")
 	f.BoolVar(&c.promotion.allowChanges, "allow-changes", false, "with an --alias in use: accept a lost vector, payload index or shard key, and another size or distance")
 	f.BoolVar(&c.promotion.allowDifferences, "allow-differences", false, "with --alias: move it although FROM changes during the last pass, and look for no late writes")
-	f.BoolVar(&c.deleteSurplus, "delete", false, "further pass: delete the points that FROM lacks even if others have changed the copy, or if they are more than half of it")
+	f.BoolVar(&c.deleteSurplus, "delete", false, "further pass: make TO equal FROM even if others have changed TO, or if that deletes more than half of it")
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
 	f.BoolVar(&c.exact, "exact", false, "refuse a copy that would change vectors, and a FROM that does not show all its points yet; --exact=false implies --allow-rounding")
@@ -83,8 +83,6 @@ func (c *copying) check(s *settings, from, to string) error {
 		return commandline.Usage("FROM and TO are the same collection")
 	case c.onlyMissing && (c.to.update || c.to.overwrite):
 		return commandline.Usage("--only-missing changes no stored point: remove --update and --overwrite")
-	case c.deleteSurplus && !c.copiesUnchanged():
-		return commandline.Usage("--delete is for a copy of all points within a cluster: remove --embed, --filter, --update, --only-missing and --to")
 	}
 	c.settleExactness(s.flags.Changed("exact"))
 	if err := c.otherCluster.check(s.flags); err != nil {
@@ -147,7 +145,8 @@ func (c *copying) copyFrom(ctx context.Context, s *settings, source *origin) err
 	case passes != nil:
 		return passes.run(ctx, source)
 	case c.deleteSurplus:
-		return fmt.Errorf("nothing is copied: --delete needs a collection that this command has made from %s, and %s is none", source.c.Name(), c.to.name)
+		return fmt.Errorf("nothing is copied: --delete is for a further pass into a collection that this command has made from %s, "+
+			"without --embed, --filter, --update, --only-missing and --to", source.c.Name())
 	}
 	if err := c.markShared(ctx); err != nil {
 		return err

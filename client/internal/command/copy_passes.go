@@ -224,9 +224,14 @@ func (r *passes) catchUp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("at the source: %w", err)
 	}
-	unfinished := cmp.Or(unfinishedIn(p.from.info.Raw), unfinishedIn(source.Raw))
-	p.plan.Kept = surplusOfCopy{p.plan.Surplus, p.inCopy.points, unfinished, shared, r.deleteSurplus}.keptBecause()
-	if p.plan.Kept != "" {
+	facts := passFacts{
+		tally: p.plan.tally, inCopy: p.inCopy.points, shared: shared, overwrite: r.to.overwrite, forced: r.deleteSurplus,
+		unfinished: cmp.Or(unfinishedIn(p.from.info.Raw), unfinishedIn(source.Raw)),
+	}
+	if err := facts.refusal(); err != nil {
+		return err
+	}
+	if p.plan.Kept = facts.keptBecause(); p.plan.Kept != "" {
 		r.s.note("WARNING: collection %s keeps %s points that %s lacks, because %s", p.to.name, count(p.plan.Surplus), p.plan.Collection, p.plan.Kept)
 	}
 	if dropped := p.droppedKeys(); dropped != "" {

@@ -180,14 +180,14 @@ func TestARunningPassStops(t *testing.T) {
 	}
 }
 
-func TestAPassDeletesOnlyWhatItHasWritten(t *testing.T) {
+func TestAPassUndoesNoWritesOfOthers(t *testing.T) {
 	for name, add := range map[string]func(copyScene){
 		"an application": func(s copyScene) { s.write("v2", 50) },
 		"a swap":         func(s copyScene) { s.write("v2", 50); s.delete("v2", 1) },
 		"an application, and a pass that fails": func(s copyScene) {
 			s.write("v2", 50)
 			s.write("v1", 1)
-			s.interrupt("copy v1 v2")
+			s.interrupt("copy v1 v2 --overwrite")
 		},
 		"another source, after a pass that fails": func(s copyScene) {
 			s.write("v1", 1)
@@ -200,10 +200,15 @@ func TestAPassDeletesOnlyWhatItHasWritten(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startCopyScene(t)
 			add(s)
+			s.write("v2", 4)
+			want := s.points("v2")
+			s.refuses("copy v1 v2", "would undo their writes")
+			s.refuses("promote v2 --alias docs --wait 0", "others have changed the copy, and --allow-differences")
+			assert.Equal(t, want, s.points("v2"))
 			for range 2 {
-				assert.Contains(t, s.line("copy v1 v2"), "keeps 1 points that v1 lacks, because others")
+				assert.Contains(t, s.line("copy v1 v2 --overwrite"), "keeps 1 points that v1 lacks, because others")
 			}
-			s.refuses(switchOver, "has not moved: the copy keeps points.*--delete")
+			s.refuses(switchOver+" --overwrite", "has not moved: the copy keeps points.*--delete")
 			assert.True(t, s.has("v2", 50))
 			s.line("copy v1 v2 --delete")
 			s.delete("v1", 2)
@@ -322,7 +327,8 @@ func TestTheLastPassWaitsForQueuedWrites(t *testing.T) {
 	queued.target = forwardWith(t, s.db.Raw().GetConnection(), func(info *qdrant.CollectionInfo) {
 		mu.Lock()
 		defer mu.Unlock()
-		if looks++; looks == 30 {
+		looks++
+		if looks == 30 {
 			s.write("v1", 3)
 		} else if looks < 30 {
 			info.UpdateQueue = &qdrant.UpdateQueueInfo{Length: uint64(looks % 2)} // only some peers have the queue

@@ -94,21 +94,32 @@ func (r copyRecord) sharedWith(found idSum) bool {
 	return r.Shared || r.IDs != "" && r.IDs != found.String()
 }
 
-// surplusOfCopy has what decides whether a pass deletes the points that the source lacks.
-type surplusOfCopy struct {
-	surplus, inCopy int64
+// passFacts decide what a pass may change after its comparison.
+type passFacts struct {
+	tally
+	inCopy int64
 	// unfinished is unfinishedIn of the source.
 	unfinished string
 	shared     bool
-	// forced is --delete.
-	forced bool
+	// overwrite and forced are --overwrite and --delete.
+	overwrite, forced bool
 }
 
-// keptBecause returns why they must stay, or "".
-func (f surplusOfCopy) keptBecause() string {
+// refusal protects a copy that applications use by its name, of which no alias tells.
+func (f passFacts) refusal() error {
+	consented := f.overwrite || f.forced
+	if !f.shared || f.total() == 0 || consented {
+		return nil
+	}
+	return passRefusal("nothing was changed: others have added or deleted points in it, and a pass would undo their writes; " +
+		"--overwrite writes the points of the source all the same, and --delete also deletes the others")
+}
+
+// keptBecause returns why the points that the source lacks must stay, or "".
+func (f passFacts) keptBecause() string {
 	const remedy = "; if the copy is to equal the source, add --delete"
 	switch {
-	case f.surplus == 0:
+	case f.Surplus == 0:
 		return ""
 	case f.unfinished != "":
 		return f.unfinished
@@ -116,7 +127,7 @@ func (f surplusOfCopy) keptBecause() string {
 		return ""
 	case f.shared:
 		return "others have added or deleted points in the copy, so these may be theirs" + remedy
-	case 2*f.surplus > f.inCopy:
+	case 2*f.Surplus > f.inCopy:
 		return "they are more than half of the copy, so the source may have lost them" + remedy
 	}
 	return ""

@@ -48,19 +48,37 @@ func TestWhenAPassMayChangeACopy(t *testing.T) {
 
 func TestWhenAPassDeletes(t *testing.T) {
 	for name, c := range map[string]struct {
-		facts surplusOfCopy
+		facts passFacts
 		want  string
 	}{
-		"a few":                  {surplusOfCopy{surplus: 1, inCopy: 10}, ""},
-		"half":                   {surplusOfCopy{surplus: 5, inCopy: 10}, ""},
-		"more than half":         {surplusOfCopy{surplus: 6, inCopy: 10}, "more than half"},
-		"all, with the flag":     {surplusOfCopy{surplus: 10, inCopy: 10, forced: true}, ""},
-		"another writer":         {surplusOfCopy{surplus: 1, inCopy: 10, shared: true}, "may be theirs"},
-		"that, with the flag":    {surplusOfCopy{surplus: 1, inCopy: 10, shared: true, forced: true}, ""},
-		"a restore, even forced": {surplusOfCopy{surplus: 1, inCopy: 10, unfinished: "a restore", forced: true}, "a restore"},
-		"nothing to delete":      {surplusOfCopy{inCopy: 10, shared: true, unfinished: "a restore"}, ""},
+		"a few":                  {passFacts{Surplus: 1, inCopy: 10}, ""},
+		"half":                   {passFacts{Surplus: 5, inCopy: 10}, ""},
+		"more than half":         {passFacts{Surplus: 6, inCopy: 10}, "more than half"},
+		"all, with the flag":     {passFacts{Surplus: 10, inCopy: 10, forced: true}, ""},
+		"another writer":         {passFacts{Surplus: 1, inCopy: 10, shared: true}, "may be theirs"},
+		"that, with --overwrite": {passFacts{Surplus: 1, inCopy: 10, shared: true, overwrite: true}, "may be theirs"},
+		"that, with the flag":    {passFacts{Surplus: 1, inCopy: 10, shared: true, forced: true}, ""},
+		"a restore, even forced": {passFacts{Surplus: 1, inCopy: 10, unfinished: "a restore", forced: true}, "a restore"},
+		"nothing to delete":      {passFacts{inCopy: 10, shared: true, unfinished: "a restore"}, ""},
 	} {
 		assertReason(t, c.want, c.facts.keptBecause(), name)
+	}
+}
+
+func TestWhenAPassMayUndoTheWritesOfOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		facts   passFacts
+		refused bool
+	}{
+		"nobody else has written": {passFacts{Missing: 1, Changed: 1, Surplus: 1}, false},
+		"their delete":            {passFacts{Missing: 1, shared: true}, true},
+		"their update":            {passFacts{Changed: 1, shared: true}, true},
+		"their insert":            {passFacts{Surplus: 1, shared: true}, true},
+		"the same on both sides":  {passFacts{shared: true}, false},
+		"--overwrite":             {passFacts{Changed: 1, shared: true, overwrite: true}, false},
+		"--delete":                {passFacts{Changed: 1, shared: true, forced: true}, false},
+	} {
+		assert.Equal(t, c.refused, c.facts.refusal() != nil, name)
 	}
 }
 

@@ -62,7 +62,8 @@ func (p *pair) settle(ctx context.Context, catchUp func(context.Context) error) 
 	} else if err := catchUp(ctx); err != nil {
 		return "", err
 	}
-	if found.kept = p.plan.Kept; found.String() != "" {
+	found.kept = p.plan.Kept
+	if found.String() != "" {
 		return found.String(), nil
 	}
 	if found.change, err = p.changeOfSource(ctx, p.compared); err != nil {
@@ -108,7 +109,11 @@ func checkSource(ctx context.Context, s *settings, db *vector.DB, record copyRec
 		return nil, fmt.Errorf("comparing collection %s with its source %s: %w; %s", record.Collection, record.Source, err, remedy)
 	}
 	found := finding{Check: "source", Passed: differences == "", Value: float64(p.plan.total()), Detail: "it has the same points as " + record.Source}
-	if !found.Passed {
+	switch {
+	case found.Passed:
+	case p.plan.Compared && record.sharedWith(p.inCopy):
+		found.Detail = fmt.Sprintf("compared with %s, %s; others have changed the copy, and %s", record.Source, differences, remedy)
+	default:
 		found.Detail = fmt.Sprintf("compared with %s, %s; vector copy %[1]s %[3]s --alias NAME catches up while the writers pause, and %s",
 			record.Source, differences, record.Collection, remedy)
 	}
