@@ -109,8 +109,8 @@ func (s shop) besideWriters(lines ...string) (said string, rate float64) {
 }
 
 // pause runs the last pass, and returns the time until the writers may resume.
-func (s shop) pause() (took time.Duration) {
-	command := s.vector(lastPass)
+func (s shop) pause(line string) (took time.Duration) {
+	command := s.vector(line)
 	notes, err := command.StderrPipe()
 	require.NoError(s, err)
 	began := time.Now()
@@ -141,7 +141,7 @@ func BenchmarkPause(b *testing.B) {
 			s.besideWriters(pass, pass)
 			took, _ := s.measure(s.vector(pass))
 			said, _ := s.besideWriters(pass, pass)
-			pause := s.pause()
+			pause := s.pause(lastPass)
 			estimate, err := strconv.ParseFloat(regexp.MustCompile(`about (\S+) seconds`).FindStringSubmatch(said)[1], 64)
 			require.NoError(b, err)
 			searches, failures := endSearches()
@@ -181,7 +181,6 @@ func BenchmarkPass(b *testing.B) {
 			}
 			s.succeeds(migrate(""))
 			_, firstPeak := s.measure(s.vector(firstPass))
-			s.succeeds(s.vector("verify products_v2 --recall 0"))
 			change := func() {
 				for range points / 100 {
 					s.writeOnce()
@@ -201,7 +200,7 @@ func BenchmarkPass(b *testing.B) {
 				peak = max(peak, memory)
 			}
 			change()
-			last := s.pause()
+			last := s.pause(pass + " --alias new") // which needs no graphs
 			b.ReportMetric(migrations.Seconds()/float64(b.N), "migrate-s")
 			b.ReportMetric(float64(passes)/float64(migrations), "pass/migrate")
 			b.ReportMetric(float64(last)*float64(b.N)/float64(migrations), "pause/migrate")

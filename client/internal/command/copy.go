@@ -13,9 +13,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// copyPageSize is the default of --page-size.
-const copyPageSize = 500
-
 // copying holds the flags of the subcommand.
 type copying struct {
 	otherCluster
@@ -63,7 +60,7 @@ func (c *copying) define(f *commandline.Set) {
 	f.StringVar(&c.filter, "filter", "", "what documents must match; see vector query --help")
 	f.BoolVar(&c.onlyMissing, "only-missing", false, "add the points whose IDs TO lacks, and leave all others alone; it implies --exact, and needs Qdrant 1.17")
 	f.BoolVar(&c.exact, "exact", false, "refuse a copy that would change vectors, and a FROM that does not show all its points yet; --exact=false implies --allow-rounding")
-	f.IntVar(&c.pageSize, "page-size", copyPageSize, "most documents in a request that reads; large ones come in smaller pages")
+	f.IntVar(&c.pageSize, "page-size", 500, "most documents in a request that reads; large ones come in smaller pages, and without this flag a pass takes up to 1,000")
 }
 
 // check reads the flags.

@@ -166,7 +166,7 @@ func (r *passes) furtherPass(ctx context.Context) error {
 		return r.failed(err)
 	}
 	began := time.Now()
-	if err := r.pair.compare(ctx); err != nil {
+	if err := r.pair.compare(ctx, false); err != nil {
 		return r.failed(err)
 	}
 	comparing := time.Since(began)

@@ -225,7 +225,7 @@ func TestAReadThatIsCancelledEndsWithAnError(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var last error
 		points := 0
-		for _, last = range newSide(c, info, 1).all(ctx) {
+		for _, last = range newSide(c, info, 1, 1).all(ctx) {
 			if points == cancelAt {
 				cancel()
 			}

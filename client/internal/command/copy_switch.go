@@ -64,7 +64,7 @@ func (r *passes) lastPass(ctx context.Context) error {
 	}
 	p := r.pair
 	if r.promotion.allowDifferences {
-		if err := p.compare(ctx); err != nil {
+		if err := p.compare(ctx, false); err != nil {
 			return r.failed(err)
 		}
 		return r.failed(r.catchUp(ctx))

@@ -47,7 +47,7 @@ func (m *migrating) define(f *commandline.Set) {
 	f.BoolVar(&m.keepSettings, "keep-settings", false, "new collections: also keep the settings that equal Qdrant's defaults, and take no quantization of the other cluster")
 	f.IntVar(&m.shards, "shards", 0, "new collections: number of shards; 0 uses the default of the other cluster")
 	f.IntVar(&m.replicas, "replication-factor", 0, "new collections: number of replicas of each shard; 0 uses the default of the other cluster")
-	f.IntVar(&m.pageSize, "page-size", 1000, "most points in a request that reads; large ones come in smaller pages")
+	f.IntVar(&m.pageSize, "page-size", pairPage, "most points in a request that reads; large ones come in smaller pages")
 	f.StringVar(&m.output, "output", "text", "text or json, of the result")
 }
 

@@ -33,7 +33,7 @@ func (p *migratedPair) copyMissing(ctx context.Context) error {
 
 // survey compares both sides for the plan.
 func (p *migratedPair) survey(ctx context.Context) error {
-	if err := p.compare(ctx); err != nil {
+	if err := p.compare(ctx, true); err != nil {
 		return err
 	}
 	if p.plan.Surplus > 0 {

@@ -66,8 +66,11 @@ func (p *pair) openCopy(ctx context.Context, remedy string) (err error) {
 	for _, key := range slices.Concat(p.copyKeys, p.missingKeys()) {
 		p.parts = append(p.parts, &keyPart{key: key})
 	}
-	pageSize := readableAtOnce(readableAtOnce(p.from.largestPage(p.from.pageSize), p.from.info), p.to.info)
-	p.source, p.copied = newSide(p.from.c, p.from.info, pageSize), newSide(p.to.c, p.to.info, pageSize)
+	points, ids := p.from.largestPage(pairPage), idPage
+	if p.s.flags.Changed("page-size") {
+		points, ids = p.from.pageSize, p.from.pageSize
+	}
+	p.source, p.copied = newSide(p.from.c, p.from.info, points, ids), newSide(p.to.c, p.to.info, points, ids)
 	return nil
 }
 

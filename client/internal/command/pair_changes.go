@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -32,30 +33,31 @@ func (f *fingerprinter) of(one document) listed {
 
 // appendValue gives different values different texts, by a letter for the type and the length of each part.
 func appendValue(text []byte, value any) []byte {
-	begin := func(kind byte, length int) { text = binary.AppendUvarint(append(text, kind), uint64(length)) }
 	switch v := value.(type) {
 	case string:
-		begin('s', len(v))
+		text = appendHead(text, 's', len(v))
 		text = append(text, v...)
 	case []float32:
-		begin('v', len(v))
-		text, _ = binary.Append(text, binary.LittleEndian, v) // it takes every slice of numbers
+		text = appendHead(text, 'v', len(v))
+		for _, x := range v {
+			text = binary.LittleEndian.AppendUint32(text, math.Float32bits(x))
+		}
 	case [][]float32:
-		begin('m', len(v))
+		text = appendHead(text, 'm', len(v))
 		for _, row := range v {
 			text = appendValue(text, row)
 		}
 	case vector.Sparse:
-		begin('i', len(v.Indices))
-		text, _ = binary.Append(text, binary.LittleEndian, v.Indices)
+		text = appendHead(text, 'i', len(v.Indices))
+		text, _ = binary.Append(text, binary.LittleEndian, v.Indices) // it takes every slice of numbers
 		text = appendValue(text, v.Values)
 	case []any:
-		begin('l', len(v))
+		text = appendHead(text, 'l', len(v))
 		for _, item := range v {
 			text = appendValue(text, item)
 		}
 	case map[string]any:
-		begin('o', len(v))
+		text = appendHead(text, 'o', len(v))
 		for _, key := range slices.Sorted(maps.Keys(v)) {
 			text = appendValue(appendValue(text, key), v[key])
 		}
@@ -63,6 +65,10 @@ func appendValue(text []byte, value any) []byte {
 		text = fmt.Appendf(text, "(%T %[1]v)", v)
 	}
 	return text
+}
+
+func appendHead(text []byte, kind byte, length int) []byte {
+	return binary.AppendUvarint(append(text, kind), uint64(length))
 }
 
 func sameContent(a, b listed) bool { return a.content == b.content }

@@ -68,8 +68,8 @@ func (p *pair) findMissing(ctx context.Context) (tally, error) {
 	})
 }
 
-// compare finds the points that differ, and whether the source was read whole.
-func (p *pair) compare(ctx context.Context) error {
+// compare finds the points that differ, and whether the source was read whole. changeOfSource needs the fingerprints.
+func (p *pair) compare(ctx context.Context, fingerprints bool) error {
 	info, err := p.from.c.Info(ctx)
 	if err != nil {
 		return fmt.Errorf("at the source: %w", err)
@@ -81,6 +81,9 @@ func (p *pair) compare(ctx context.Context) error {
 		originals := visiting(from.all(ctx), func(one document) error {
 			p.countPoint(show)
 			p.from.rounding.find(one)
+			if !fingerprints {
+				return nil
+			}
 			return part.seen.add(prints.of(one))
 		})
 		copies := visiting(to.all(ctx), func(one document) error { p.inCopy.add(part.key, one.ID); return nil })

@@ -8,21 +8,27 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 )
 
-// readStreams is the number of requests with which one side is read at once.
-const readStreams = 4
+const (
+	// readStreams is the number of requests with which one side is read at once.
+	readStreams = 4
+	// pairPage and idPage are the most points and ids in a request, unless --page-size is given.
+	pairPage, idPage = 1000, 4000
+)
 
 // side reads the points of one shard key on one side. It is empty if that side lacks the key.
 type side struct {
 	c     *vector.Collection[document]
 	sizes *pager
+	// idsAtOnce is the size of a page without payloads and vectors.
+	idsAtOnce int
 	// paced is set under a read_rate_limit, which the applications need too.
 	paced bool
 }
 
-func newSide(c *vector.Collection[document], info vector.Info, pageSize int) side {
-	sizes := newPager(pageSize)
+func newSide(c *vector.Collection[document], info vector.Info, points, ids int) side {
+	sizes := newPager(readableAtOnce(points, info))
 	sizes.bytes /= readStreams
-	return side{c: c, sizes: sizes, paced: strictmode.Of(info.Raw).GetReadRateLimit() > 0}
+	return side{c: c, sizes: sizes, idsAtOnce: readableAtOnce(ids, info), paced: strictmode.Of(info.Raw).GetReadRateLimit() > 0}
 }
 
 // ids yields all ids in their order.
@@ -31,7 +37,7 @@ func (s side) ids(ctx context.Context) listing {
 		if s.c == nil {
 			return
 		}
-		for one, err := range s.c.Scroll(ctx, vector.Filter{}, vector.PageSize(s.sizes.most), vector.WithoutPayload(), vector.WithoutVectors()) {
+		for one, err := range s.c.Scroll(ctx, vector.Filter{}, vector.PageSize(s.idsAtOnce), vector.WithoutPayload(), vector.WithoutVectors()) {
 			if !yield(listed{id: one.ID}, err) {
 				return
 			}

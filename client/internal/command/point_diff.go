@@ -178,7 +178,7 @@ func roundingOf(params *qdrant.VectorParams) float64 {
 
 func sameStoredVector(original, copied any, rounding float64) bool {
 	sameNumbers := func(a, b []float32) bool {
-		return slices.EqualFunc(a, b, func(x, y float32) bool { return math.Abs(float64(x-y)) <= rounding*math.Abs(float64(x)) })
+		return slices.Equal(a, b) || slices.EqualFunc(a, b, func(x, y float32) bool { return math.Abs(float64(x-y)) <= rounding*math.Abs(float64(x)) })
 	}
 	switch a := original.(type) {
 	case []float32:

@@ -53,7 +53,7 @@ func (p *pair) settle(ctx context.Context, catchUp func(context.Context) error) 
 	if found.doubt, err = p.awaitQueues(ctx); err != nil || found.String() != "" {
 		return found.String(), err
 	}
-	if err := p.compare(ctx); err != nil {
+	if err := p.compare(ctx, true); err != nil {
 		return "", err
 	}
 	found.doubt = p.plan.Doubt
@@ -100,7 +100,7 @@ func (o *promoteOptions) sourceToEqual(ctx context.Context, s *settings, db *vec
 // checkSource adds the check whether a copy equals its source, and returns the pair for the search for late writes.
 func checkSource(ctx context.Context, s *settings, db *vector.DB, record copyRecord, files *idFiles, v *verdict) (*pair, error) {
 	const remedy = "--allow-differences promotes it all the same"
-	p, err := openCopyPair(ctx, s, db, record, files, copyPageSize)
+	p, err := openCopyPair(ctx, s, db, record, files, pairPage)
 	var differences string
 	if err == nil {
 		differences, err = p.settle(ctx, nil)
