@@ -80,7 +80,7 @@ func (s shop) writeOnce() bool {
 // besideWriters runs commands beside 200 writes a second, and returns the rate that the writers have reached.
 func (s shop) besideWriters(lines ...string) (said string, rate float64) {
 	due, began, done := time.Tick(time.Second/200), time.Now(), make(chan struct{})
-	writes := make([]int, 32)
+	writes := make([]int, 400) // enough for answers that take two seconds
 	var writers sync.WaitGroup
 	for i := range writes {
 		writers.Go(func() {
@@ -117,12 +117,13 @@ func (s shop) pause(line string) (took time.Duration) {
 	require.NoError(s, command.Start())
 	var said []string
 	for lines := bufio.NewScanner(notes); lines.Scan(); {
-		said = append(said, lines.Text())
+		said = append(said, fmt.Sprintf("%.1f s: %s", time.Since(began).Seconds(), lines.Text()))
 		if strings.HasPrefix(lines.Text(), "the writers may resume") {
 			took = time.Since(began)
 		}
 	}
-	require.NoError(s, command.Wait(), said)
+	s.Log(strings.Join(said, "\n"))
+	require.NoError(s, command.Wait())
 	return took
 }
 

@@ -145,6 +145,9 @@ func (c *copying) copyFrom(ctx context.Context, s *settings, source *origin) err
 		return fmt.Errorf("nothing is copied: --delete is for a further pass into a collection that this command has made from %s, "+
 			"without --embed, --filter, --update, --only-missing and --to", source.c.Name())
 	}
+	if c.alias != "" && c.copiesUnchanged() {
+		s.note("this is no last pass, so it deletes nothing, and does not notice writes to collection %s", source.c.Name())
+	}
 	if err := c.markShared(ctx); err != nil {
 		return err
 	}

@@ -177,11 +177,11 @@ func (r *passes) furtherPass(ctx context.Context) error {
 	return nil
 }
 
-// lastPassAfter estimates the last pass from the parts of a further one. Reading only the source takes about half as long
-// as the comparison.
+// lastPassAfter estimates the last pass from the parts of a further one. With enough cores, reading only the source takes
+// as long as reading both sides at once.
 func lastPassAfter(comparing, changing time.Duration) time.Duration {
 	const step = 100 * time.Millisecond
-	return (max(comparing+changing, writerWindow) + comparing/2 + step).Truncate(step)
+	return (max(comparing+changing, writerWindow) + comparing + step).Truncate(step)
 }
 
 // prepareCopy opens the pair, and completes what a pass has left that was interrupted.

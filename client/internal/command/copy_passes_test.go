@@ -108,7 +108,7 @@ func TestAFurtherPassWritesOnlyWhatDiffers(t *testing.T) {
 	s.write("v1", 20)
 	s.delete("v1", 4)
 	assert.Empty(t, s.changesOf("v1", func() {
-		assert.Regexp(t, "copied 2 documents and deleted 1, collection v2 has 10\nthe last pass will take about", s.line("copy docs v2"))
+		assert.Regexp(t, "copied 2 documents and deleted 1, collection v2 has 10\nthe last pass will take up to about", s.line("copy docs v2"))
 	}))
 	assert.Equal(t, s.points("v1"), s.points("v2"))
 	assert.Empty(t, s.changesOf("v2", func() { assert.Zero(t, resultOf[copied](s.desk, "copy v1 v2").Copied) }))
@@ -249,6 +249,7 @@ func TestOtherCopiesDeleteNothing(t *testing.T) {
 		assert.True(t, s.has(strings.Fields(rest)[0], 3), rest)
 		s.refuses("copy v1 --delete "+rest, "--delete")
 	}
+	assert.Contains(t, s.line("copy v1 foreign --alias other"), "this is no last pass")
 	s.line("export v2 rows.jsonl")
 	assert.NotRegexp(t, "copied_from|copy_verified", textOfFile(t, "rows.jsonl.collection.json"))
 }

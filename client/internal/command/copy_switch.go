@@ -91,7 +91,7 @@ func (r *passes) report(moved switched) error {
 	}
 	text += fmt.Sprintf(", collection %s has %s\n", result.Collection, count(int64(result.Points))) //nolint:gosec // a number of points
 	if result.LastPassSeconds > 0 {
-		text += fmt.Sprintf("the last pass will take about %.1f seconds if as many points differ\n", result.LastPassSeconds)
+		text += fmt.Sprintf("the last pass will take up to about %.1f seconds if as many points differ\n", result.LastPassSeconds)
 	}
 	_, err := fmt.Fprint(r.s.process.Out, text, moved)
 	return err
