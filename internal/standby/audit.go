@@ -18,6 +18,9 @@ import (
 // This file compares a page of a shard with its source from time to time. That finds writes to the standby, and the changes
 // that no entry of a log names. The shards take turns, and each goes through its ids in order.
 
+// auditor compares the copy of a shard with its source, and mends it.
+type auditor struct{ source }
+
 // The numbers of ids and of whole points in an audit.
 const auditedIDs, auditedPoints = 2000, 64
 
@@ -43,45 +46,45 @@ func (c *cycle) scheduleAudits() {
 	}
 }
 
-// auditIfDue returns only the error of mending a difference, because an audit that cannot read does not prevent the copy.
-func (j *job) auditIfDue(ctx context.Context, peer peerID) error {
-	if !j.auditDue.Swap(false) || !j.showsDeletes() || j.record().LacksDeletes {
+// runIfDue returns only the error of mending a difference, because an audit that cannot read does not prevent the copy.
+func (a auditor) runIfDue(ctx context.Context) error {
+	if !a.shard.auditDue.Swap(false) || !a.showsDeletes() || a.shard.record().LacksDeletes {
 		return nil
 	}
-	return holding(ctx, j.reading, func() error {
-		differing, most, err := j.audit(ctx, peer)
+	return holding(ctx, a.cycle.reading, func() error {
+		differing, most, err := a.audit(ctx)
 		switch {
 		case err != nil:
-			j.Log.WarnContext(ctx, "auditing "+j.String()+": "+err.Error(), j.field(), logfield.Error(err))
-			j.board.countAudit("failed")
+			a.cycle.Log.WarnContext(ctx, "auditing "+a.name.String()+": "+err.Error(), a.name.field(), logfield.Error(err))
+			a.cycle.board.countAudit("failed")
 			return nil
 		case len(differing) == 0:
-			j.board.countAudit("passed")
+			a.cycle.board.countAudit("passed")
 			return nil
 		}
-		j.board.countAudit("different")
-		return j.mend(ctx, peer, differing, most)
+		a.cycle.board.countAudit("different")
+		return a.mend(ctx, differing, most)
 	})
 }
 
 // audit returns the points that differ, and whether those are most of a page.
-func (j *job) audit(ctx context.Context, peer peerID) (differing []clusterapi.PointID, most bool, _ error) {
-	r := j.record()
-	ids, err := j.comparePage(ctx, peer, clusterapi.ScrollRequest{Offset: r.NextID, Limit: auditedIDs})
+func (a auditor) audit(ctx context.Context) (differing []clusterapi.PointID, most bool, _ error) {
+	r := a.shard.record()
+	ids, err := a.comparePage(ctx, clusterapi.ScrollRequest{Offset: r.NextID, Limit: auditedIDs})
 	if err != nil {
 		return nil, false, err
 	}
-	request := clusterapi.ScrollRequest{Offset: r.NextPoint, Limit: min(auditedPoints, cmp.Or(j.perRead, firstRead)), WithPayload: true, WithVector: true}
-	points, err := j.comparePage(ctx, peer, request)
+	request := clusterapi.ScrollRequest{Offset: r.NextPoint, Limit: min(auditedPoints, cmp.Or(a.shard.perRead, firstRead)), WithPayload: true, WithVector: true}
+	points, err := a.comparePage(ctx, request)
 	if err != nil {
 		return nil, false, err
 	}
-	j.change(func(r *record) { r.NextID, r.NextPoint = ids.next, points.next })
+	a.shard.change(func(r *record) { r.NextID, r.NextPoint = ids.next, points.next })
 	suspects := map[clusterapi.PointID]bool{}
 	for _, id := range slices.Concat(ids.differing, points.differing) {
 		suspects[id] = true
 	}
-	if err := j.excuseWritten(ctx, peer, suspects); err != nil {
+	if err := a.excuseWritten(ctx, suspects); err != nil {
 		return nil, false, err
 	}
 	for _, page := range []pageResult{ids, points} {
@@ -92,17 +95,17 @@ func (j *job) audit(ctx context.Context, peer peerID) (differing []clusterapi.Po
 }
 
 // excuseWritten removes the points that the source has changed since they were copied. It logs a write before it applies it.
-func (j *job) excuseWritten(ctx context.Context, peer peerID, suspects map[clusterapi.PointID]bool) error {
+func (a auditor) excuseWritten(ctx context.Context, suspects map[clusterapi.PointID]bool) error {
 	if len(suspects) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	later := clusterapi.LogRange{Collection: j.shardName.collection, Shard: j.id, After: new(j.record().Logs[peer]), Until: math.MaxUint64}
-	for _, id := range j.owed {
+	later := clusterapi.LogRange{Collection: a.name.collection, Shard: a.name.id, After: new(a.shard.record().Logs[a.peer]), Until: math.MaxUint64}
+	for _, id := range a.shard.following.owed {
 		delete(suspects, id)
 	}
-	err := j.primary.Peers[peer].LogIDs(ctx, later, func(page clusterapi.LogPage) error {
+	err := a.primary.Peers[a.peer].LogIDs(ctx, later, func(page clusterapi.LogPage) error {
 		for _, id := range page.IDs {
 			delete(suspects, id)
 		}
@@ -114,30 +117,30 @@ func (j *job) excuseWritten(ctx context.Context, peer peerID, suspects map[clust
 	if err != nil {
 		return err
 	}
-	return j.confirm(ctx, peer, *later.After)
+	return a.confirm(ctx, *later.After)
 }
 
 // comparePage reads a page of the source, and of each Active replica of the standby.
-func (j *job) comparePage(ctx context.Context, peer peerID, request clusterapi.ScrollRequest) (pageResult, error) {
-	readers := []replicaReader{j.primary.reader(peer, j.shardName)}
-	for _, copied := range j.standby.active(j.shardName) {
-		readers = append(readers, j.standby.reader(copied, j.shardName))
+func (a auditor) comparePage(ctx context.Context, request clusterapi.ScrollRequest) (pageResult, error) {
+	readers := []replicaReader{a.reader()}
+	for _, copied := range a.standby.active(a.name) {
+		readers = append(readers, a.standby.reader(copied, a.name))
 	}
 	request.Limit = max(1, readers[0].strict.MostIDs(request.Limit))
 	pages, asked := make([]clusterapi.Page, len(readers)), time.Now()
 	for i, reader := range readers {
-		page, err := reader.scroll(ctx, j.shardName, request)
+		page, err := reader.scroll(ctx, a.name, request)
 		if errors.Is(err, clusterapi.ErrTooLarge) {
-			j.perRead = 1
+			a.shard.perRead = 1
 		}
 		if err != nil {
 			return pageResult{}, err
 		}
 		pages[i] = page
 	}
-	j.spend(asked, sizeOf(pages[0].Points), false)
+	a.cycle.spend(asked, sizeOf(pages[0].Points), false)
 	if request.WithVector {
-		j.fitReads(pages[0].Points)
+		a.shard.fitReads(pages[0].Points)
 	}
 	return comparePages(pages), nil
 }
@@ -181,15 +184,15 @@ func allSame(versions []*clusterapi.Point) bool {
 
 // mend copies points again that differ without a reason. If they are most, or the shard cannot follow a log, the next cycle
 // copies it whole, unless the primary has lost them.
-func (j *job) mend(ctx context.Context, peer peerID, differing []clusterapi.PointID, most bool) error {
-	j.Log.ErrorContext(ctx, j.String()+" differs from the primary, and is copied again", "points", len(differing), "example", differing[0].String(), j.field())
-	if !most && j.followable() {
-		return j.copyPoints(ctx, peer, j.record().Logs[peer], differing)
+func (a auditor) mend(ctx context.Context, differing []clusterapi.PointID, most bool) error {
+	a.cycle.Log.ErrorContext(ctx, a.name.String()+" differs from the primary, and is copied again", "points", len(differing), "example", differing[0].String(), a.name.field())
+	if !most && a.followable() {
+		return a.copyPoints(ctx, a.shard.record().Logs[a.peer], differing)
 	}
-	if err := j.haltIfLost(ctx, peer); err != nil {
+	if err := a.haltIfLost(ctx); err != nil {
 		return err
 	}
-	if err := j.store(ctx, func(r *record) { r.Logs, r.Writes = nil, time.Time{} }); err != nil {
+	if err := a.store(ctx, func(r *record) { r.Logs, r.Writes = nil, time.Time{} }); err != nil {
 		return err
 	}
 	return fmt.Errorf("it differs from the primary in %d points, and is copied whole again", len(differing))

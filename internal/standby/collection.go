@@ -57,8 +57,10 @@ type shard struct {
 	// of.mu guards the record, and the one that the standby has.
 	current, stored record
 
-	following
-	whole wholeCopies
+	following following
+	whole     wholeCopies
+	// perRead is how many points fit into one read.
+	perRead int
 }
 
 func (f *Follower) collection(name string) *collection {
@@ -206,7 +208,7 @@ func (c *cycle) startShard(ctx context.Context, s *shard, standby observation) {
 	c.start(func() {
 		defer s.working.Unlock()
 		defer cancel()
-		j := job{cycle: c, shard: s, primary: c.primary, standby: standby, ends: c.ends[s.shardName]}
+		j := c.jobOn(s, standby)
 		err := j.run(ctx)
 		if ctx.Err() != nil {
 			err = haltOf(s.record())

@@ -11,13 +11,13 @@ import (
 )
 
 // removeDeleted deletes the points of the copy that a replica of the primary no longer has.
-func (j *job) removeDeleted(ctx context.Context, peer peerID) error {
-	err := holding(ctx, j.reading, func() error { return j.deleteUnlisted(ctx, peer) })
+func (s source) removeDeleted(ctx context.Context) error {
+	err := holding(ctx, s.cycle.reading, func() error { return s.deleteUnlisted(ctx) })
 	if err != nil {
 		return fmt.Errorf("removing the points that the primary has deleted: %w", err)
 	}
-	j.noteBusy(j.String() + " has changed")
-	return j.store(ctx, func(r *record) {
+	s.cycle.noteBusy(s.name.String() + " has changed")
+	return s.store(ctx, func(r *record) {
 		if r.LacksDeletes {
 			r.Cleaned = time.Now().UTC()
 		}
@@ -26,43 +26,42 @@ func (j *job) removeDeleted(ctx context.Context, peer peerID) error {
 }
 
 // deleteUnlisted can take longer than the log lasts. So each page is confirmed by a position from just before the last one.
-func (j *job) deleteUnlisted(ctx context.Context, peer peerID) error {
-	copied, err := j.copyReader()
+func (s source) deleteUnlisted(ctx context.Context) error {
+	copied, err := s.target().reader()
 	if err != nil {
 		return err
 	}
-	at, err := j.presentEnd(ctx, peer)
+	at, err := s.presentEnd(ctx)
 	if err != nil {
 		return err
 	}
-	err = j.confirm(ctx, peer, j.record().Logs[peer])
+	err = s.confirm(ctx, s.shard.record().Logs[s.peer])
 	if errors.Is(err, clusterapi.ErrLogCut) {
-		err = j.haltIfLost(ctx, peer)
+		err = s.haltIfLost(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	source := j.primary.reader(peer, j.shardName)
-	return compare.EachID(ctx, copied, j.shardName.collection, j.id, func(ids []clusterapi.PointID) error {
-		next, err := j.presentEnd(ctx, peer)
+	return compare.EachID(ctx, copied, s.name.collection, s.name.id, func(ids []clusterapi.PointID) error {
+		next, err := s.presentEnd(ctx)
 		if err != nil {
 			return err
 		}
-		live, err := j.read(ctx, source, ids, false)
+		live, err := s.read(ctx, ids, false)
 		if err != nil {
 			return err
 		}
-		if err := j.confirm(ctx, peer, at); err != nil {
+		if err := s.confirm(ctx, at); err != nil {
 			return err
 		}
 		at = next
-		return j.deleteConfirmed(ctx, missing(ids, live))
+		return s.target().delete(ctx, missing(ids, live))
 	})
 }
 
-func (j *job) presentEnd(ctx context.Context, peer peerID) (position, error) {
-	all, err := j.logs.ask(ctx, j.primary)
-	end, known := all[j.shardName][peer]
+func (s source) presentEnd(ctx context.Context) (position, error) {
+	all, err := s.cycle.logs.ask(ctx, s.primary)
+	end, known := all[s.name][s.peer]
 	if err == nil && !known {
 		return end, errInactive
 	}

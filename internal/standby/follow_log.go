@@ -11,6 +11,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 )
 
+// logFollower copies the points that the log of one replica names.
+type logFollower struct {
+	source
+	*following
+}
+
 // following is what only this process knows of a shard that follows a log.
 type following struct {
 	goals []goal
@@ -28,8 +34,6 @@ type following struct {
 	sending time.Time
 	// missingSince is when the shard first had no log to follow.
 	missingSince time.Time
-	// perRead is how many points fit into one read.
-	perRead int
 }
 
 type recentIDs struct {
@@ -50,104 +54,104 @@ func (f *following) forgetRecent(before time.Time) {
 	f.recent = slices.DeleteFunc(f.recent, func(r recentIDs) bool { return r.at.Before(before) })
 }
 
-// followLog copies the points that the entries up to the end of a log name.
-func (j *job) followLog(ctx context.Context, next step) error {
-	peer, end, r := next.peer, j.ends[next.peer], j.record()
-	if peer != r.Peer {
-		j.changeReplica(ctx, peer, end)
+// run copies the points that the entries up to the end of a log name.
+func (l logFollower) run(ctx context.Context) error {
+	end, r := l.ends[l.peer], l.shard.record()
+	if l.peer != r.Peer {
+		l.changeReplica(ctx, end)
 	}
-	if len(j.goals) < mostGoals {
-		j.goals = append(j.goals, goal{end.Index, j.primary.at})
+	if len(l.goals) < mostGoals {
+		l.goals = append(l.goals, goal{end.Index, l.primary.at})
 	}
 	until := end.Index
-	if at, known := r.Logs[peer]; !known || at != end && !j.rests(peer, end) || len(j.owed) > 0 {
-		err := holding(ctx, j.reading, func() (err error) {
-			until, err = j.copyEntries(ctx, peer, end)
+	if at, known := r.Logs[l.peer]; !known || at != end && !l.rests(end) || len(l.owed) > 0 {
+		err := holding(ctx, l.cycle.reading, func() (err error) {
+			until, err = l.copyEntries(ctx, end)
 			return err
 		})
 		if err != nil {
 			return err
 		}
 	}
-	if r := j.record(); r.LacksDeletes || r.Transferred {
-		if err := j.removeDeleted(ctx, peer); err != nil {
+	if r := l.shard.record(); r.LacksDeletes || r.Transferred {
+		if err := l.removeDeleted(ctx); err != nil {
 			return err
 		}
 	}
 	var at time.Time
-	if at, j.goals = reached(j.goals, until); !at.IsZero() && len(j.owed) == 0 {
-		j.advance(at)
-		j.whole.last.outrun = false
+	if at, l.goals = reached(l.goals, until); !at.IsZero() && len(l.owed) == 0 {
+		l.advance(at)
+		l.shard.whole.last.outrun = false
 	}
 	if until < end.Index {
-		j.noteBusy(j.String() + " has queued writes on the primary")
-	} else if j.primary.sendsOnlyReplica(peer, j.shardName) {
-		j.sending = j.primary.at
+		l.cycle.noteBusy(l.name.String() + " has queued writes on the primary")
+	} else if l.primary.sendsOnlyReplica(l.peer, l.name) {
+		l.sending = l.primary.at
 	}
 	return nil
 }
 
-func (j *job) changeReplica(ctx context.Context, peer peerID, end position) {
-	j.Log.InfoContext(ctx, j.String()+" follows the replica on the primary's peer "+peer.String(), j.field())
-	for _, r := range j.recent {
-		j.owed = append(j.owed, r.ids...)
+func (l logFollower) changeReplica(ctx context.Context, end position) {
+	l.cycle.Log.InfoContext(ctx, l.name.String()+" follows the replica on the primary's peer "+l.peer.String(), l.name.field())
+	for _, r := range l.recent {
+		l.owed = append(l.owed, r.ids...)
 	}
-	j.recent, j.goals, j.doubted, j.needed = nil, nil, position{}, end.Index
-	j.change(func(r *record) { r.Peer = peer })
+	l.recent, l.goals, l.doubted, l.needed = nil, nil, position{}, end.Index
+	l.shard.change(func(r *record) { r.Peer = l.peer })
 }
 
 // rests reports whether nothing is to be asked about a last entry that has been in doubt for long.
-func (j *job) rests(peer peerID, end position) bool {
-	proven := j.primary.shard(peer, j.shardName).Local.Queue.HasApplied(end.Index)
-	return j.doubted == end && time.Since(j.doubtedSince) > doubtTime && !proven && !j.final
+func (l logFollower) rests(end position) bool {
+	proven := l.primary.shard(l.peer, l.name).Local.Queue.HasApplied(end.Index)
+	return l.doubted == end && time.Since(l.doubtedSince) > doubtTime && !proven && !l.cycle.final
 }
 
 // copyEntries returns the index before which it has copied all entries.
-func (j *job) copyEntries(ctx context.Context, peer peerID, end position) (until uint64, _ error) {
-	shown, err := j.applied(ctx, peer, end)
+func (l logFollower) copyEntries(ctx context.Context, end position) (until uint64, _ error) {
+	shown, err := l.applied(ctx, end)
 	if err != nil {
 		return 0, err
 	}
 	// A log that has become shorter was replaced, which the next request finds.
-	if !shown.lastInDoubt && shown.until < min(j.needed, end.Index) {
+	if !shown.lastInDoubt && shown.until < min(l.needed, end.Index) {
 		return 0, errors.New("waiting for the queued writes of another replica of the primary")
 	}
-	j.needed = 0
-	if err := j.copyRange(ctx, peer, shown.until, true); err != nil {
+	l.needed = 0
+	if err := l.copyRange(ctx, shown.until, true); err != nil {
 		return 0, err
 	}
-	if shown.lastInDoubt && j.doubted != end {
-		if err := j.copyRange(ctx, peer, end.Index, false); err != nil {
+	if shown.lastInDoubt && l.doubted != end {
+		if err := l.copyRange(ctx, end.Index, false); err != nil {
 			return 0, err
 		}
-		j.doubted, j.doubtedSince = end, time.Now()
+		l.doubted, l.doubtedSince = end, time.Now()
 	}
 	if !shown.lastInDoubt && shown.until < end.Index {
 		return shown.until, nil
 	}
-	if err := j.copyPoints(ctx, peer, j.record().Logs[peer], j.owed); err != nil {
+	if err := l.copyPoints(ctx, l.shard.record().Logs[l.peer], l.owed); err != nil {
 		return 0, err
 	}
-	j.owed = nil
+	l.owed = nil
 	return end.Index, nil
 }
 
 // applied asks the manifest first, because the telemetry describes every shard of the peer.
-func (j *job) applied(ctx context.Context, peer peerID, end position) (applied, error) {
+func (l logFollower) applied(ctx context.Context, end position) (applied, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	manifest, err := j.primary.Peers[peer].Manifest(ctx, j.shardName.collection, j.id)
+	manifest, err := l.primary.Peers[l.peer].Manifest(ctx, l.name.collection, l.name.id)
 	if err != nil {
 		return applied{}, err
 	}
 	if version := manifest.Version(); version > 0 && version+1 >= end.Index {
 		return applied{until: end.Index}, nil
 	}
-	view, err := j.queues[peer]()
+	view, err := l.cycle.queues[l.peer]()
 	if err != nil {
 		return applied{}, err
 	}
-	status := shardIn(view, j.shardName).Local
+	status := shardIn(view, l.name).Local
 	if status == nil || !status.Loaded() {
 		return applied{}, errInactive
 	}
@@ -155,55 +159,55 @@ func (j *job) applied(ctx context.Context, peer peerID, end position) (applied, 
 }
 
 // copyRange copies the points of the entries from the shard's position up to an index.
-func (j *job) copyRange(ctx context.Context, peer peerID, until uint64, moves bool) error {
-	entries := clusterapi.LogRange{Collection: j.shardName.collection, Shard: j.id, Until: until}
-	if at, known := j.record().Logs[peer]; known {
+func (l logFollower) copyRange(ctx context.Context, until uint64, moves bool) error {
+	entries := clusterapi.LogRange{Collection: l.name.collection, Shard: l.name.id, Until: until}
+	if at, known := l.shard.record().Logs[l.peer]; known {
 		entries.After = &at
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stall := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
 	defer stall.Stop()
-	return j.primary.Peers[peer].LogIDs(ctx, entries, func(page clusterapi.LogPage) error {
+	return l.primary.Peers[l.peer].LogIDs(ctx, entries, func(page clusterapi.LogPage) error {
 		stall.Stop()
 		defer stall.Reset(stallTimeout)
-		if err := j.copyPage(ctx, peer, page); err != nil {
+		if err := l.copyPage(ctx, page); err != nil {
 			return err
 		}
 		if moves && page.End != nil {
-			j.change(func(r *record) { r.Logs[peer] = *page.End })
+			l.shard.change(func(r *record) { r.Logs[l.peer] = *page.End })
 		}
 		return nil
 	})
 }
 
-func (j *job) copyPage(ctx context.Context, peer peerID, page clusterapi.LogPage) error {
-	if err := j.checkDeletedVectors(ctx, page.DeletedVectors); err != nil {
+func (l logFollower) copyPage(ctx context.Context, page clusterapi.LogPage) error {
+	if err := l.checkDeletedVectors(ctx, page.DeletedVectors); err != nil {
 		return err
 	}
-	if page.Transferred && !j.record().Transferred {
-		if err := j.haltIfLost(ctx, peer); err != nil {
+	if page.Transferred && !l.shard.record().Transferred {
+		if err := l.haltIfLost(ctx); err != nil {
 			return err
 		}
-		j.change(func(r *record) { r.Transferred = true })
+		l.shard.change(func(r *record) { r.Transferred = true })
 	}
 	if len(page.IDs) == 0 {
 		return nil
 	}
-	j.noteBusy(j.String() + " has changed")
-	j.recent = append(j.recent[max(0, len(j.recent)+1-mostRecent):], recentIDs{page.IDs, time.Now()})
-	return j.copyPoints(ctx, peer, j.ends[peer], page.IDs)
+	l.cycle.noteBusy(l.name.String() + " has changed")
+	l.recent = append(l.recent[max(0, len(l.recent)+1-mostRecent):], recentIDs{page.IDs, time.Now()})
+	return l.copyPoints(ctx, l.ends[l.peer], page.IDs)
 }
 
 // checkDeletedVectors returns a cut for a named vector that was deleted and added again between two cycles. The definition
 // then shows no change, although all points have lost that vector.
-func (j *job) checkDeletedVectors(ctx context.Context, deleted []string) error {
-	vectors := collectionconfig.VectorSchemas(j.onPrimary())
+func (l logFollower) checkDeletedVectors(ctx context.Context, deleted []string) error {
+	vectors := collectionconfig.VectorSchemas(l.onPrimary())
 	i := slices.IndexFunc(deleted, func(name string) bool { return vectors[name] != nil })
 	if i < 0 {
 		return nil
 	}
-	if _, err := j.renew(ctx); err != nil {
+	if _, err := l.renew(ctx); err != nil {
 		return err
 	}
 	return fmt.Errorf("%w: the vector %q was deleted and added again", clusterapi.ErrLogCut, deleted[i])

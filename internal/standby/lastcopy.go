@@ -14,18 +14,18 @@ import (
 const sampleSize = 1000
 
 // haltIfLost halts if a replica of the primary lacks most points of the copy.
-func (j *job) haltIfLost(ctx context.Context, peer peerID) error {
-	sample, err := j.sample(ctx)
+func (s source) haltIfLost(ctx context.Context) error {
+	sample, err := s.target().sample(ctx)
 	if err != nil {
 		return err
 	}
-	return j.haltIfLacks(ctx, peer, sample)
+	return s.haltIfLacks(ctx, sample)
 }
 
 // haltIfLacks looks ids up, because counts would not tell the old points from those that clients have written into an
 // empty replacement.
-func (j *job) haltIfLacks(ctx context.Context, peer peerID, sample []clusterapi.PointID) error {
-	kept, err := j.primary.reader(peer, j.shardName).RetrieveReplica(ctx, j.shardName.collection, j.id, sample, false)
+func (s source) haltIfLacks(ctx context.Context, sample []clusterapi.PointID) error {
+	kept, err := s.reader().RetrieveReplica(ctx, s.name.collection, s.name.id, sample, false)
 	if err != nil {
 		return fmt.Errorf("looking up the ids of the copy on the primary: %w", err)
 	}
@@ -33,26 +33,26 @@ func (j *job) haltIfLacks(ctx context.Context, peer peerID, sample []clusterapi.
 		return nil
 	}
 	// A replica that is being recovered lacks them too.
-	now, err := j.renew(ctx)
+	now, err := s.renew(ctx)
 	switch {
 	case err != nil:
 		return err
-	case !now.isActive(peer, j.shardName):
+	case !now.isActive(s.peer, s.name):
 		return errInactive
-	case now.shard(peer, j.shardName).Local.Queue.Deferred > 0:
+	case now.shard(s.peer, s.name).Local.Queue.Deferred > 0:
 		return errors.New("the primary's replica lacks most points of the copy, or hides them until they are indexed")
 	}
-	return j.halt(ctx, "the primary's replica may have been replaced, and has less than half of the copy's points")
+	return s.halt(ctx, "the primary's replica may have been replaced, and has less than half of the copy's points")
 }
 
 // sample returns random ids of the fullest replica of the copy, or none if the copy cannot be the last one.
-func (j *job) sample(ctx context.Context) (sample []clusterapi.PointID, _ error) {
-	fullest, found := j.standby.fullest(j.shardName)
-	if !found || !mayBeLastCopy(j.shardName.collection, j.record()) {
+func (t target) sample(ctx context.Context) (sample []clusterapi.PointID, _ error) {
+	fullest, found := t.standby.fullest(t.name)
+	if !found || !mayBeLastCopy(t.name.collection, t.shard.record()) {
 		return nil, nil
 	}
 	seen := 0
-	err := compare.EachID(ctx, j.standby.reader(fullest, j.shardName), j.shardName.collection, j.id, func(ids []clusterapi.PointID) error {
+	err := compare.EachID(ctx, t.standby.reader(fullest, t.name), t.name.collection, t.name.id, func(ids []clusterapi.PointID) error {
 		for _, id := range ids {
 			seen++
 			if len(sample) < sampleSize {

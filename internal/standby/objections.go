@@ -48,8 +48,8 @@ func (c *cycle) compareReplicas(ctx context.Context) ([]objection, error) {
 	for _, name := range c.primary.lasting() {
 		for _, s := range c.collection(name).all() {
 			objections = append(objections, awayObjections(c.primary, s.shardName)...)
-			j := job{cycle: c, shard: s, primary: c.primary, standby: c.standby, ends: c.ends[s.shardName]}
-			switch err := j.compareAll(ctx, whole[s.shardName]); {
+			a := auditor{c.jobOn(s, c.standby).source(s.record().Peer)}
+			switch err := a.compareAll(ctx, whole[s.shardName]); {
 			case errors.Is(err, errDifferent):
 				objections = append(objections, replicasDiffer(s.shardName))
 			case errors.Is(err, clusterapi.ErrTenantFilter):
@@ -71,16 +71,16 @@ var (
 // mostMended bounds the points of a shard that are copied again one by one.
 const mostMended = 100_000
 
-func (j *job) compareAll(ctx context.Context, contents bool) error {
-	shard := compare.Shard{Collection: j.shardName.collection, ID: j.id, IDsOnly: !contents}
-	for _, peer := range j.primary.active(j.shardName) {
-		shard.Replicas = append(shard.Replicas, j.primary.reader(peer, j.shardName))
+func (a auditor) compareAll(ctx context.Context, contents bool) error {
+	shard := compare.Shard{Collection: a.name.collection, ID: a.name.id, IDsOnly: !contents}
+	for _, peer := range a.primary.active(a.name) {
+		shard.Replicas = append(shard.Replicas, a.primary.reader(peer, a.name))
 	}
 	originals := len(shard.Replicas)
 	// Otherwise the clusters may hide different points, and the copy is a snapshot from after the last write.
-	if j.showsDeletes() {
-		for _, peer := range j.standby.active(j.shardName) {
-			shard.Replicas = append(shard.Replicas, j.standby.reader(peer, j.shardName))
+	if a.showsDeletes() {
+		for _, peer := range a.standby.active(a.name) {
+			shard.Replicas = append(shard.Replicas, a.standby.reader(peer, a.name))
 		}
 	}
 	if len(shard.Replicas) < 2 {
@@ -98,9 +98,9 @@ func (j *job) compareAll(ctx context.Context, contents bool) error {
 	})
 	switch {
 	case errors.Is(err, errTooMany):
-		return j.mend(ctx, j.record().Peer, differing, true)
+		return a.mend(ctx, differing, true)
 	case err != nil || len(differing) == 0:
 		return err
 	}
-	return j.mend(ctx, j.record().Peer, differing, needsWholeCopy(len(differing), int(slices.Max(counts))))
+	return a.mend(ctx, differing, needsWholeCopy(len(differing), int(slices.Max(counts))))
 }

@@ -37,8 +37,8 @@ func (o observation) storeMetadata(ctx context.Context, collection string, metad
 
 // store alters the record of the shard, and returns when the standby has that.
 func (j *job) store(ctx context.Context, alter func(*record)) error {
-	j.change(alter)
-	return j.of.storeRecords(ctx, j.standby, []*shard{j.shard})
+	j.shard.change(alter)
+	return j.shard.of.storeRecords(ctx, j.standby, []*shard{j.shard})
 }
 
 func (c *collection) storeRecords(ctx context.Context, standby observation, shards []*shard) error {

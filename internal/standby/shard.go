@@ -11,17 +11,22 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
-// job is the work of one cycle on one shard.
+// job is the work of one cycle on one shard. It chooses the step, which a logFollower, a wholeCopier or an auditor takes.
 //
 // The primary acknowledges a write only after it has deactivated the replicas that missed it. So the log of a replica that is
 // Active at some time has, when it is read afterwards, every write that was acknowledged before.
 type job struct {
-	*cycle
-	*shard
+	name  shardName
+	cycle *cycle
+	shard *shard
 	// A whole copy renews these, because it may have waited for long.
 	primary, standby observation
 	ends             ends
 	received         int64
+}
+
+func (c *cycle) jobOn(s *shard, standby observation) *job {
+	return &job{name: s.shardName, cycle: c, shard: s, primary: c.primary, standby: standby, ends: c.ends[s.shardName]}
 }
 
 const (
@@ -39,92 +44,97 @@ func (j *job) run(ctx context.Context) error {
 			return err
 		}
 		if next.kind == copiesWhole {
-			return j.copyWhole(ctx)
+			return wholeCopier{j, &j.shard.whole}.run(ctx)
 		}
 		err = j.take(ctx, next)
 		if err == nil {
-			return j.auditIfDue(ctx, next.peer)
+			return auditor{j.source(next.peer)}.runIfDue(ctx)
 		}
 		if !errors.Is(err, clusterapi.ErrLogCut) {
 			return err
 		}
-		j.Log.WarnContext(ctx, j.String()+" cannot go on with the primary's peer "+next.peer.String()+": "+err.Error(),
-			j.field(), logfield.Error(err))
-		j.sending = time.Time{}
-		j.change(func(r *record) { delete(r.Logs, next.peer) })
+		j.cycle.Log.WarnContext(ctx, j.name.String()+" cannot go on with the primary's peer "+next.peer.String()+": "+err.Error(),
+			j.name.field(), logfield.Error(err))
+		j.shard.following.sending = time.Time{}
+		j.shard.change(func(r *record) { delete(r.Logs, next.peer) })
 	}
 }
 
 func (j *job) take(ctx context.Context, next step) error {
-	j.missingSince = time.Time{}
+	j.shard.following.missingSince = time.Time{}
 	switch next.kind {
 	case unchanged:
-		j.change(func(r *record) { r.Peer = next.peer })
+		j.shard.change(func(r *record) { r.Peer = next.peer })
 		j.advance(j.endsAt())
 		return nil
 	case cleans:
-		return j.removeDeleted(ctx, next.peer)
+		return j.source(next.peer).removeDeleted(ctx)
 	default:
-		return j.followLog(ctx, next)
+		return logFollower{j.source(next.peer), &j.shard.following}.run(ctx)
 	}
 }
 
-func (j *job) onPrimary() object { return j.primary.config(j.shardName.collection) }
+func (j *job) count(asked time.Time, bytes int64, whole bool) {
+	j.received += bytes
+	j.cycle.spend(asked, bytes, whole)
+}
+
+func (j *job) onPrimary() object { return j.primary.config(j.name.collection) }
 
 func (j *job) noteHiding() {
 	var statuses []string
-	for _, peer := range j.primary.active(j.shardName) {
-		statuses = append(statuses, j.primary.shard(peer, j.shardName).Local.Status)
+	for _, peer := range j.primary.active(j.name) {
+		statuses = append(statuses, j.primary.shard(peer, j.name).Local.Status)
 	}
-	j.change(func(r *record) { r.Hidden = stillHides(j.onPrimary(), r.Hidden, statuses) })
+	j.shard.change(func(r *record) { r.Hidden = stillHides(j.onPrimary(), r.Hidden, statuses) })
 }
 
 func (j *job) followable() bool {
-	return whyWhole(j.onPrimary(), j.distrust, j.record().Hidden, j.of.requiresTenant.Load()) == ""
+	return whyWhole(j.onPrimary(), j.cycle.distrust, j.shard.record().Hidden, j.shard.of.requiresTenant.Load()) == ""
 }
 
 func (j *job) showsDeletes() bool {
-	return j.distrust == nil && !j.record().Hidden && !j.of.requiresTenant.Load()
+	return j.cycle.distrust == nil && !j.shard.record().Hidden && !j.shard.of.requiresTenant.Load()
 }
 
 // mayHaveChanged is for queues that stand in for logs. They show no write that is still being applied, so a planned promotion
 // takes a snapshot, which waits for that.
 func (j *job) mayHaveChanged() bool {
 	switch {
-	case j.distrust == nil:
+	case j.cycle.distrust == nil:
 		return false
-	case j.final:
-		return !j.record().Copied.After(j.closedSince)
+	case j.cycle.final:
+		return !j.shard.record().Copied.After(j.cycle.closedSince)
 	}
-	return slices.ContainsFunc(j.primary.active(j.shardName), func(peer peerID) bool {
-		return j.primary.shard(peer, j.shardName).Local.Queue.Applied == nil
+	return slices.ContainsFunc(j.primary.active(j.name), func(peer peerID) bool {
+		return j.primary.shard(peer, j.name).Local.Queue.Applied == nil
 	})
 }
 
 func (j *job) facts() shardFacts {
-	if j.missingSince.IsZero() {
-		j.missingSince = time.Now()
+	if j.shard.following.missingSince.IsZero() {
+		j.shard.following.missingSince = time.Now()
 	}
 	return shardFacts{
-		id:             j.id,
-		record:         j.record(),
+		id:             j.name.id,
+		record:         j.shard.record(),
 		ends:           j.activeEnds(),
-		states:         j.primary.states(j.shardName),
+		states:         j.primary.states(j.name),
 		followable:     j.followable(),
 		showsDeletes:   j.showsDeletes(),
 		mayHaveChanged: j.mayHaveChanged(),
-		justSent:       time.Since(j.sending) < justNow,
-		patient:        !j.final && j.primary.bytesOf(j.shardName) > cheapCopy && time.Since(j.missingSince) < j.Patience,
+		justSent:       time.Since(j.shard.following.sending) < justNow,
+		patient:        !j.cycle.final && j.primary.bytesOf(j.name) > cheapCopy && time.Since(j.shard.following.missingSince) < j.cycle.Patience,
 	}
 }
 
 // activeEnds returns the ends of the Active replicas. If the logs cannot be trusted, the queues stand in for them.
 func (j *job) activeEnds() ends {
 	found := ends{}
-	for _, peer := range j.primary.active(j.shardName) {
+	for _, peer := range j.primary.active(j.name) {
 		end, known := j.ends[peer]
-		if j.distrust != nil {
-			queue := j.primary.shard(peer, j.shardName).Local.Queue
+		if j.cycle.distrust != nil {
+			queue := j.primary.shard(peer, j.name).Local.Queue
 			end, known = position{CRC: uint32(queue.Length)}, true
 			if queue.Applied != nil {
 				end.Index = *queue.Applied + 1
@@ -139,7 +149,7 @@ func (j *job) activeEnds() ends {
 
 // endsAt returns the recovery point of a copy that has everything up to activeEnds.
 func (j *job) endsAt() time.Time {
-	if j.distrust != nil {
+	if j.cycle.distrust != nil {
 		return j.primary.read
 	}
 	return j.primary.at
@@ -148,19 +158,19 @@ func (j *job) endsAt() time.Time {
 // advance moves the recovery point, and the positions in the logs of the other replicas. An entry that one of these had a
 // whole WriteTimeout earlier has reached the followed replica since, or that replica is no longer Active.
 func (j *job) advance(to time.Time) {
-	settled := to.Add(-j.WriteTimeout)
-	others := j.logs.before(j.shardName, settled)
-	states := j.primary.states(j.shardName)
-	j.change(func(r *record) {
+	settled := to.Add(-j.cycle.WriteTimeout)
+	others := j.cycle.logs.before(j.name, settled)
+	states := j.primary.states(j.name)
+	j.shard.change(func(r *record) {
 		r.Writes = latest(r.Writes, to)
 		for peer, end := range others {
-			if peer != r.Peer && j.distrust == nil {
+			if peer != r.Peer && j.cycle.distrust == nil {
 				r.Logs[peer] = end
 			}
 		}
 		maps.DeleteFunc(r.Logs, func(peer peerID, _ position) bool { _, has := states[peer]; return !has })
 	})
-	j.forgetRecent(settled)
+	j.shard.following.forgetRecent(settled)
 }
 
 // halt records why a shard is no longer copied, so that the halt outlasts its cause and this process.
@@ -175,35 +185,16 @@ var (
 
 // renew returns a new observation of the primary. It fails if the shard no longer fits its copy.
 func (j *job) renew(ctx context.Context) (observation, error) {
-	now, err := j.primarySince(ctx, time.Now())
+	now, err := j.cycle.primarySince(ctx, time.Now())
 	if err != nil || now.serial == j.primary.serial {
 		return now, err
 	}
-	if err := mayPair(j.standby, now, j.Versions); err != nil {
+	if err := mayPair(j.standby, now, j.cycle.Versions); err != nil {
 		return now, err
 	}
-	name := j.shardName.collection
+	name := j.name.collection
 	if !compatible(j.primary.collections[name], now.collections[name]) {
 		return now, errRedefined
 	}
 	return now, nil
-}
-
-// confirm returns an error unless what was just read of a replica was its whole truth: it is still Active, and has the same
-// log as at a position. The server empties a replica before it recovers it.
-func (j *job) confirm(ctx context.Context, peer peerID, at position) error {
-	now, err := j.renew(ctx)
-	if err != nil {
-		return err
-	}
-	if !now.isActive(peer, j.shardName) {
-		return errInactive
-	}
-	if j.distrust != nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	nothing := clusterapi.LogRange{Collection: j.shardName.collection, Shard: j.id, After: &at}
-	return now.Peers[peer].LogIDs(ctx, nothing, func(clusterapi.LogPage) error { return nil })
 }

@@ -11,6 +11,12 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 )
 
+// wholeCopier replaces the standby's replicas of a shard with a snapshot.
+type wholeCopier struct {
+	*job
+	*wholeCopies
+}
+
 // wholeCopies is what only this process knows of the whole copies of a shard.
 type wholeCopies struct {
 	last wholeCost
@@ -28,27 +34,27 @@ type wholeCost struct {
 	outrun bool
 }
 
-// copyWhole replaces the replicas of the standby with a snapshot, unless the last one is too recent.
-func (j *job) copyWhole(ctx context.Context) error {
+// run replaces the replicas of the standby with a snapshot, unless the last one is too recent.
+func (w wholeCopier) run(ctx context.Context) error {
 	switch {
-	case j.final:
-	case j.whole.failure != nil && time.Since(j.whole.failed) < min(retryAfter, j.WholeEvery):
-		return j.whole.failure
-	case time.Since(j.record().Copied) < j.WholeEvery:
+	case w.cycle.final:
+	case w.failure != nil && time.Since(w.failed) < min(retryAfter, w.cycle.WholeEvery):
+		return w.failure
+	case time.Since(w.shard.record().Copied) < w.cycle.WholeEvery:
 		return nil
 	}
-	j.noteBusy(j.String() + " has changed")
+	w.cycle.noteBusy(w.name.String() + " has changed")
 	var source wholeSource
-	err := holding(ctx, j.wholeCopies, func() (err error) {
-		source, err = j.replaceReplicas(ctx)
+	err := holding(ctx, w.cycle.wholeCopies, func() (err error) {
+		source, err = w.replaceReplicas(ctx)
 		return err
 	})
 	if err == nil && !source.idle {
-		if err = j.removeDeleted(ctx, source.peer); err == nil {
-			j.advance(source.at)
+		if err = w.source(source.peer).removeDeleted(ctx); err == nil {
+			w.advance(source.at)
 		}
 	}
-	j.whole.failure, j.whole.failed = err, time.Now()
+	w.failure, w.failed = err, time.Now()
 	return err
 }
 
@@ -62,81 +68,81 @@ type wholeSource struct {
 	idle bool
 }
 
-func (j *job) replaceReplicas(ctx context.Context) (source wholeSource, _ error) {
-	if err := j.awaitBudget(ctx, true); err != nil {
+func (w wholeCopier) replaceReplicas(ctx context.Context) (source wholeSource, _ error) {
+	if err := w.cycle.awaitBudget(ctx, true); err != nil {
 		return source, err
 	}
 	began := time.Now()
-	before, err := j.observeAgain(ctx)
+	before, err := w.observeAgain(ctx)
 	if err != nil {
 		return source, err
 	}
-	targets, err := j.targets(ctx, before)
+	targets, err := w.targets(ctx, before)
 	if err != nil {
 		return source, err
 	}
-	if source, err = j.chooseSource(ctx); err != nil {
+	if source, err = w.chooseSource(ctx); err != nil {
 		return source, err
 	}
-	sample, err := j.sampleUnlessContinued(ctx, source.peer)
+	sample, err := w.sampleUnlessContinued(ctx, source.peer)
 	if err != nil {
 		return source, err
 	}
-	j.Log.InfoContext(ctx, "copying "+j.String()+" whole", j.field())
-	s := snapshot{shard: j.shardName, from: j.primary.Peers[source.peer], to: j.standby.clients(targets), serving: !j.record().Writes.IsZero()}
-	s.beforeApply = func() error { return j.mayReplace(ctx, source, sample, targets) }
+	w.cycle.Log.InfoContext(ctx, "copying "+w.name.String()+" whole", w.name.field())
+	s := snapshot{shard: w.name, from: w.primary.Peers[source.peer], to: w.standby.clients(targets), serving: !w.shard.record().Writes.IsZero()}
+	s.beforeApply = func() error { return w.mayReplace(ctx, source, sample, targets) }
 	err = s.copy(ctx)
-	j.count(began, s.received, true)
+	w.count(began, s.received, true)
 	if err != nil {
 		return source, err
 	}
-	j.whole.last.bytes, j.whole.last.took = s.received, time.Since(began)
+	w.last.bytes, w.last.took = s.received, time.Since(began)
 	// The replicas are replaced, so a promotion that has interrupted the copy is to know that.
-	return source, j.noteReplaced(context.WithoutCancel(ctx), source, targets)
+	return source, w.noteReplaced(context.WithoutCancel(ctx), source, targets)
 }
 
 // observeAgain renews the observations and the ends, and returns the replicas of the standby.
-func (j *job) observeAgain(ctx context.Context) (_ replicas, err error) {
-	before := j.primary
-	if j.primary, err = j.renew(ctx); err != nil {
-		j.primary = before
+func (w wholeCopier) observeAgain(ctx context.Context) (_ replicas, err error) {
+	before := w.primary
+	if w.primary, err = w.renew(ctx); err != nil {
+		w.primary = before
 		return replicas{}, err
 	}
-	all, err := j.logs.ask(ctx, j.primary)
+	all, err := w.cycle.logs.ask(ctx, w.primary)
 	if err != nil {
 		return replicas{}, err
 	}
-	j.ends = all[j.shardName]
+	w.ends = all[w.name]
 	// The standby lacks a new collection or shard key, and a backup takes its time from what it has.
-	if !sameShards(before, j.primary) {
-		j.primary.at, j.primary.read = before.at, before.read
+	if !sameShards(before, w.primary) {
+		w.primary.at, w.primary.read = before.at, before.read
 	}
-	standby, err := j.standbyNow(ctx)
+	standby, err := w.cycle.standbyNow(ctx)
 	if err != nil {
 		return replicas{}, err
 	}
-	j.standby = standby
-	return j.standby.replicasByLeader(ctx, j.shardName)
+	w.standby = standby
+	return w.standby.replicasByLeader(ctx, w.name)
 }
 
 // targets returns the replicas that the snapshot is to reach, in order. Those that cannot take it are dropped after a while,
 // because they would return with old points. tend replaces them.
-func (j *job) targets(ctx context.Context, r replicas) ([]peerID, error) {
+func (w wholeCopier) targets(ctx context.Context, r replicas) ([]peerID, error) {
 	if len(r.transfers) > 0 {
 		return nil, errors.New("waiting for a transfer within the standby")
 	}
-	if j.whole.incompleteSince.IsZero() {
-		j.whole.incompleteSince = time.Now()
+	if w.incompleteSince.IsZero() {
+		w.incompleteSince = time.Now()
 	}
-	if len(r.unusable) > 0 && time.Since(j.whole.incompleteSince) < j.Patience {
+	if len(r.unusable) > 0 && time.Since(w.incompleteSince) < w.cycle.Patience {
 		return nil, errors.New("a whole copy waits for the replica on the standby's peer " + r.unusable[0].String())
 	}
-	j.whole.incompleteSince = time.Time{}
-	rec := j.record()
+	w.incompleteSince = time.Time{}
+	rec := w.shard.record()
 	if rec.Replacing != nil || !rec.IsPartial() {
 		return keptLast(r.active, rec.Replacing), nil
 	}
-	newest, _, _, err := j.standby.newestPartial(ctx, j.shardName, rec, r.active)
+	newest, _, _, err := w.standby.newestPartial(ctx, w.name, rec, r.active)
 	return keptLast(r.active, newest), err
 }
 
@@ -148,92 +154,92 @@ func keptLast(all, last []peerID) []peerID {
 
 // chooseSource prefers a replica that is not optimizing, because before Qdrant 1.20.3 the snapshot of another one lacks
 // deletes. A stream waits for the deletes that another snapshot holds back.
-func (j *job) chooseSource(ctx context.Context) (wholeSource, error) {
+func (w wholeCopier) chooseSource(ctx context.Context) (wholeSource, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	ends := j.activeEnds()
-	peers := inTurn(ends, j.id, j.record().Peer)
+	ends := w.activeEnds()
+	peers := inTurn(ends, w.name.id, w.shard.record().Peer)
 	if len(peers) == 0 {
 		return wholeSource{}, errInactive
 	}
-	if !j.primary.runsBefore(serverversion.SnapshotsKeepDeletes) {
-		return wholeSource{peer: peers[0], end: ends[peers[0]], at: j.endsAt(), idle: true}, nil
+	if !w.primary.runsBefore(serverversion.SnapshotsKeepDeletes) {
+		return wholeSource{peer: peers[0], end: ends[peers[0]], at: w.endsAt(), idle: true}, nil
 	}
 	for _, peer := range peers {
-		status, err := j.primary.Peers[peer].ReplicaStatus(ctx, j.shardName.collection, j.id)
+		status, err := w.primary.Peers[peer].ReplicaStatus(ctx, w.name.collection, w.name.id)
 		if err != nil {
 			return wholeSource{}, err
 		}
 		// A delete that is still queued may meet an optimizer that begins after this.
 		if !status.Optimizing() && status.Queue.Length == 0 {
-			return wholeSource{peer: peer, end: ends[peer], at: j.endsAt(), idle: true}, nil
+			return wholeSource{peer: peer, end: ends[peer], at: w.endsAt(), idle: true}, nil
 		}
 	}
-	if !j.showsDeletes() {
+	if !w.showsDeletes() {
 		return wholeSource{}, errors.New("a whole copy waits until a replica of the primary is not optimizing, because it would lack deletes")
 	}
-	return wholeSource{peer: peers[0], end: ends[peers[0]], at: j.endsAt()}, nil
+	return wholeSource{peer: peers[0], end: ends[peers[0]], at: w.endsAt()}, nil
 }
 
 // sampleUnlessContinued halts if the source lacks most points of the copy. It returns their sample, or none if the source
 // provably has the history of the copy.
-func (j *job) sampleUnlessContinued(ctx context.Context, peer peerID) ([]clusterapi.PointID, error) {
-	if at, known := j.record().Logs[peer]; known && j.distrust == nil && j.confirm(ctx, peer, at) == nil {
+func (w wholeCopier) sampleUnlessContinued(ctx context.Context, peer peerID) ([]clusterapi.PointID, error) {
+	if at, known := w.shard.record().Logs[peer]; known && w.cycle.distrust == nil && w.source(peer).confirm(ctx, at) == nil {
 		return nil, nil
 	}
-	sample, err := j.sample(ctx)
+	sample, err := w.target().sample(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return sample, j.haltIfLacks(ctx, peer, sample)
+	return sample, w.source(peer).haltIfLacks(ctx, sample)
 }
 
 // mayReplace makes the checks between the arrival of a snapshot and its application, and records that it begins. They come
 // so late because the source may be replaced at any time before.
-func (j *job) mayReplace(ctx context.Context, source wholeSource, sample []clusterapi.PointID, targets []peerID) error {
+func (w wholeCopier) mayReplace(ctx context.Context, source wholeSource, sample []clusterapi.PointID, targets []peerID) error {
 	// The log may have been outrun meanwhile. The next cycle then finds that, and the snapshot is good nevertheless.
-	err := j.confirm(ctx, source.peer, source.end)
+	err := w.source(source.peer).confirm(ctx, source.end)
 	outrun := errors.Is(err, clusterapi.ErrLogCut)
 	if err != nil && !outrun {
 		return err
 	}
-	j.whole.last.outrun = outrun
+	w.last.outrun = outrun
 	if outrun && sample == nil {
-		if sample, err = j.sample(ctx); err != nil {
+		if sample, err = w.target().sample(ctx); err != nil {
 			return err
 		}
 	}
-	if err := j.haltIfLacks(ctx, source.peer, sample); err != nil {
+	if err := w.source(source.peer).haltIfLacks(ctx, sample); err != nil {
 		return err
 	}
-	now, err := j.standby.replicasByLeader(ctx, j.shardName)
+	now, err := w.standby.replicasByLeader(ctx, w.name)
 	if err != nil {
 		return err
 	}
 	if !now.are(targets) {
 		return errReplicasChanged
 	}
-	if err := j.standby.checkFollowing(ctx); err != nil {
+	if err := w.standby.checkFollowing(ctx); err != nil {
 		return err
 	}
-	if err := j.standby.dropReplicas(ctx, j.shardName, now.unusable); err != nil {
+	if err := w.standby.dropReplicas(ctx, w.name, now.unusable); err != nil {
 		return err
 	}
-	return j.store(ctx, func(r *record) { r.Replacing, r.LacksDeletes = targets, r.LacksDeletes || !source.idle })
+	return w.store(ctx, func(r *record) { r.Replacing, r.LacksDeletes = targets, r.LacksDeletes || !source.idle })
 }
 
 var errReplicasChanged = errors.New("the standby's replicas changed during the copy")
 
-func (j *job) noteReplaced(ctx context.Context, source wholeSource, targets []peerID) error {
-	now, err := j.standby.replicasByLeader(ctx, j.shardName)
+func (w wholeCopier) noteReplaced(ctx context.Context, source wholeSource, targets []peerID) error {
+	now, err := w.standby.replicasByLeader(ctx, w.name)
 	if err != nil {
 		return err
 	}
 	if !now.are(targets) || len(now.unusable) > 0 {
 		return errReplicasChanged
 	}
-	j.following = following{perRead: j.perRead}
-	return j.store(ctx, func(r *record) {
+	w.shard.following = following{}
+	return w.store(ctx, func(r *record) {
 		next := record{
 			Version: marks.RecordVersion, Writes: r.Writes, Peer: source.peer, Logs: ends{source.peer: source.end},
 			Copied: time.Now().UTC(), LacksDeletes: !source.idle, Cleaned: r.Cleaned, Hidden: r.Hidden, NextID: r.NextID, NextPoint: r.NextPoint,
