@@ -66,6 +66,11 @@ func eachCollection[T any](ctx context.Context, c *Client, act string, each func
 }
 
 func eachCollectionAt[T any](ctx context.Context, c *Client, act string, level int, each func(T)) error {
+	return readTelemetry(ctx, c, act, level, new(Process), each)
+}
+
+// readTelemetry is eachCollectionAt, and decodes the server's process too.
+func readTelemetry[T any](ctx context.Context, c *Client, act string, level int, process *Process, each func(T)) error {
 	body, err := c.open(ctx, act, http.MethodGet, fmt.Sprint("/telemetry?details_level=", level), nil)
 	if err != nil {
 		return err
@@ -90,7 +95,16 @@ func eachCollectionAt[T any](ctx context.Context, c *Client, act string, level i
 		}
 		return err
 	}
-	if err := within("result", within("collections", within("collections", func() error { return eachElement(d, element) })))(); err != nil {
+	section := func(name string) error {
+		switch name {
+		case "app":
+			return jsonv2.UnmarshalDecode(d, process)
+		case "collections":
+			return within("collections", func() error { return eachElement(d, element) })()
+		}
+		return d.SkipValue()
+	}
+	if err := within("result", func() error { return eachMember(d, section) })(); err != nil {
 		return fmt.Errorf("%s: decoding the answer of %s: %w", act, c.base, err)
 	}
 	return nil

@@ -108,9 +108,16 @@ type ShardDetails struct {
 
 // Details returns all collections by name, each with its shards in order.
 func (c *Client) Details(ctx context.Context) (map[string]CollectionDetails, error) {
-	all := map[string]CollectionDetails{}
-	return all, eachCollectionAt(ctx, c, "reading the collections", shardsLevel, func(one CollectionDetails) {
+	all, _, err := c.DetailsAndProcess(ctx)
+	return all, err
+}
+
+// DetailsAndProcess is Details and Process in one request.
+func (c *Client) DetailsAndProcess(ctx context.Context) (all map[string]CollectionDetails, process Process, err error) {
+	all = map[string]CollectionDetails{}
+	err = readTelemetry(ctx, c, "reading the collections", shardsLevel, &process, func(one CollectionDetails) {
 		slices.SortFunc(one.Shards, func(a, b ShardDetails) int { return cmp.Compare(a.ID, b.ID) })
 		all[one.Name] = one
 	})
+	return all, process, err
 }

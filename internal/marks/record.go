@@ -25,9 +25,18 @@ type Record struct {
 	// Writes is the recovery point: the shard has every change that the primary acknowledged before. It is zero if unknown.
 	Writes time.Time `json:"writes,omitzero"`
 	// Logs has a position in the WAL of some of the primary's replicas. The entries after it name every point in which the copy
-	// may differ from that replica. Peer is the replica that is being followed.
+	// may differ from that replica, if all replicas are equal. Peer is the replica that is being followed.
 	Logs map[clusterapi.PeerID]clusterapi.LogPosition `json:"logs,omitempty"`
 	Peer clusterapi.PeerID                            `json:"peer,omitempty"`
+	// Started is when the server of Peer had started. Seen is the latest end of its WAL, up to which the copy may have writes.
+	Started time.Time              `json:"started,omitzero"`
+	Seen    clusterapi.LogPosition `json:"seen,omitzero"`
+
+	// Uncompared is true from a change of Peer or Started until all points are compared with that replica. That goes on at
+	// NextCompared. Suspect is true if the copy is known or likely to differ from it, so that Writes stays meanwhile.
+	Uncompared   bool                `json:"uncompared,omitempty"`
+	NextCompared *clusterapi.PointID `json:"nextCompared,omitempty"`
+	Suspect      bool                `json:"suspect,omitempty"`
 
 	// Replacing has the standby's replicas in the order in which a whole copy replaces them, until it has reached all.
 	// Copied is when the last one had.

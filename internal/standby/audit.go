@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"slices"
 	"time"
 
@@ -48,7 +46,9 @@ func (c *cycle) scheduleAudits() {
 
 // runIfDue returns only the error of mending a difference, because an audit that cannot read does not prevent the copy.
 func (a auditor) runIfDue(ctx context.Context) error {
-	if !a.shard.auditDue.Swap(false) || !a.showsDeletes() || a.shard.record().LacksDeletes {
+	// A comparison covers all points, and knows which of them the primary's replicas dispute.
+	r := a.shard.record()
+	if r.Uncompared || r.LacksDeletes || !a.shard.auditDue.Swap(false) || !a.showsDeletes() {
 		return nil
 	}
 	return holding(ctx, a.cycle.reading, func() error {
@@ -80,44 +80,15 @@ func (a auditor) audit(ctx context.Context) (differing []clusterapi.PointID, mos
 		return nil, false, err
 	}
 	a.shard.change(func(r *record) { r.NextID, r.NextPoint = ids.next, points.next })
-	suspects := map[clusterapi.PointID]bool{}
-	for _, id := range slices.Concat(ids.differing, points.differing) {
-		suspects[id] = true
-	}
-	if err := a.excuseWritten(ctx, suspects); err != nil {
+	suspects, err := a.unwritten(ctx, slices.Concat(ids.differing, points.differing))
+	if err != nil {
 		return nil, false, err
 	}
 	for _, page := range []pageResult{ids, points} {
-		remaining := slices.DeleteFunc(page.differing, func(id clusterapi.PointID) bool { return !suspects[id] })
+		remaining := slices.DeleteFunc(page.differing, func(id clusterapi.PointID) bool { return !slices.Contains(suspects, id) })
 		most = most || needsWholeCopy(len(remaining), page.compared)
 	}
-	return slices.Collect(maps.Keys(suspects)), most, nil
-}
-
-// excuseWritten removes the points that the source has changed since they were copied. It logs a write before it applies it.
-func (a auditor) excuseWritten(ctx context.Context, suspects map[clusterapi.PointID]bool) error {
-	if len(suspects) == 0 {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	later := clusterapi.LogRange{Collection: a.name.collection, Shard: a.name.id, After: new(a.shard.record().Logs[a.peer]), Until: math.MaxUint64}
-	for _, id := range a.shard.following.owed {
-		delete(suspects, id)
-	}
-	err := a.primary.Peers[a.peer].LogIDs(ctx, later, func(page clusterapi.LogPage) error {
-		for _, id := range page.IDs {
-			delete(suspects, id)
-		}
-		if page.Transferred || len(page.DeletedVectors) > 0 {
-			clear(suspects)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return a.confirm(ctx, *later.After)
+	return suspects, most, nil
 }
 
 // comparePage reads a page of the source, and of each Active replica of the standby.
@@ -154,19 +125,10 @@ type pageResult struct {
 
 // comparePages compares the ids below the lowest end of some pages, which all of them cover.
 func comparePages(pages []clusterapi.Page) (result pageResult) {
-	points := map[clusterapi.PointID][]*clusterapi.Point{}
-	for i, page := range pages {
-		if page.Next != nil && (result.next == nil || page.Next.Compare(*result.next) < 0) {
-			result.next = page.Next
-		}
-		for _, point := range page.Points {
-			if points[point.ID] == nil {
-				points[point.ID] = make([]*clusterapi.Point, len(pages))
-			}
-			points[point.ID][i] = &point
-		}
+	for _, page := range pages {
+		result.next = lowerEnd(result.next, page.Next)
 	}
-	for id, versions := range points {
+	for id, versions := range versionsOf(pages) {
 		if result.next != nil && id.Compare(*result.next) >= 0 {
 			continue
 		}
@@ -178,15 +140,31 @@ func comparePages(pages []clusterapi.Page) (result pageResult) {
 	return result
 }
 
+// versionsOf returns the points of some pages by their ids, each with nil for the pages that lack it.
+func versionsOf(pages []clusterapi.Page) map[clusterapi.PointID][]*clusterapi.Point {
+	points := map[clusterapi.PointID][]*clusterapi.Point{}
+	for i, page := range pages {
+		for _, point := range page.Points {
+			if points[point.ID] == nil {
+				points[point.ID] = make([]*clusterapi.Point, len(pages))
+			}
+			points[point.ID][i] = &point
+		}
+	}
+	return points
+}
+
 func allSame(versions []*clusterapi.Point) bool {
 	return !slices.ContainsFunc(versions, func(other *clusterapi.Point) bool { return !compare.SamePoint(versions[0], other) })
 }
 
-// mend copies points again that differ without a reason. If they are most, or the shard cannot follow a log, the next cycle
-// copies it whole, unless the primary has lost them.
+// mend copies points again that differ without a reason, and has all others compared. If they are most, or the shard cannot
+// follow a log, the next cycle copies it whole, unless the primary has lost them.
 func (a auditor) mend(ctx context.Context, differing []clusterapi.PointID, most bool) error {
 	a.cycle.Log.ErrorContext(ctx, a.name.String()+" differs from the primary, and is copied again", "points", len(differing), "example", differing[0].String(), a.name.field())
 	if !most && a.followable() {
+		a.shard.following.pass = pass{}
+		a.shard.change(func(r *record) { r.Uncompared, r.NextCompared = true, nil })
 		return a.copyPoints(ctx, a.shard.record().Logs[a.peer], differing)
 	}
 	if err := a.haltIfLost(ctx); err != nil {

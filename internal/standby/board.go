@@ -33,10 +33,12 @@ type entry struct {
 
 // shardStatus is the result of the last work on a shard.
 type shardStatus struct {
-	writes  time.Time
-	bytes   int64
-	whole   wholeCost
-	problem error
+	writes time.Time
+	bytes  int64
+	whole  wholeCost
+	// These are as in the record, and in the pass of its comparison.
+	uncompared, disputed bool
+	problem              error
 }
 
 // firstProblem prefers a halt.
@@ -105,8 +107,29 @@ func (b *board) setProblem(err error) { b.update(func(s *Status) { s.Problem = m
 func (b *board) setObjections(list []objection) { b.update(func(*Status) { b.objections = list }) }
 
 func (b *board) knownObjections() (list []objection) {
-	b.update(func(*Status) { list = b.objections })
+	b.update(func(*Status) { list = b.withComparisons(b.objections) })
 	return list
+}
+
+// andComparisons adds the objections to the shards that are not known to equal their sources.
+func (b *board) andComparisons(others []objection) (list []objection) {
+	b.update(func(*Status) { list = b.withComparisons(others) })
+	return list
+}
+
+// withComparisons needs b.mu.
+func (b *board) withComparisons(others []objection) []objection {
+	var uncompared, disputed []shardName
+	for name, e := range b.collections {
+		for id, s := range e.shards {
+			if s.disputed {
+				disputed = append(disputed, shardName{name, id})
+			} else if s.uncompared {
+				uncompared = append(uncompared, shardName{name, id})
+			}
+		}
+	}
+	return withComparisonObjections(others, uncompared, disputed)
 }
 
 func (b *board) forget(name string) { b.update(func(*Status) { delete(b.collections, name) }) }
@@ -185,7 +208,7 @@ func (b *board) snapshot() Status {
 	s := b.status
 	s.Time = time.Now().UTC()
 	s.Warnings = slices.Clone(s.Warnings)
-	for _, o := range b.objections {
+	for _, o := range b.withComparisons(b.objections) {
 		s.Warnings = append(s.Warnings, o.String())
 	}
 	s.Collections = []CollectionStatus{}

@@ -146,7 +146,7 @@ func (f *Follower) adopt(ctx context.Context, c *collection, standby observation
 		c.mu.Lock()
 		c.shards[d.ID] = s
 		c.mu.Unlock()
-		f.board.setShard(s.shardName, shardStatus{writes: s.current.Writes, problem: haltOf(s.current)})
+		f.board.setShard(s.shardName, shardStatus{writes: s.current.Writes, uncompared: s.current.Uncompared, problem: haltOf(s.current)})
 	}
 }
 
@@ -213,6 +213,9 @@ func (c *cycle) startShard(ctx context.Context, s *shard, standby observation) {
 		if ctx.Err() != nil {
 			err = haltOf(s.record())
 		}
-		c.board.setShard(s.shardName, shardStatus{writes: s.record().Writes, bytes: j.received, whole: s.whole.last, problem: err})
+		r := s.record()
+		c.board.setShard(s.shardName, shardStatus{
+			writes: r.Writes, bytes: j.received, whole: s.whole.last, uncompared: r.Uncompared, disputed: s.following.pass.disputed, problem: err,
+		})
 	})
 }

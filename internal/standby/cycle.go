@@ -21,6 +21,8 @@ type cycle struct {
 	final bool
 	// closedSince is when such a promotion first found that the primary refuses writes.
 	closedSince time.Time
+	// skipsComparisons is true if its operator accepts the points of any replica.
+	skipsComparisons bool
 
 	started sync.WaitGroup
 	// busy says why another cycle may find more, even if clients no longer write.

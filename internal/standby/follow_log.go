@@ -20,66 +20,52 @@ type logFollower struct {
 // following is what only this process knows of a shard that follows a log.
 type following struct {
 	goals []goal
+	// begun is true once the standby's record is known to name the replica.
+	begun bool
 	// needed is the end that the log had when the follower changed to its replica. Until that is applied, the replica may have
 	// older points than the copy.
 	needed uint64
 	// doubted is the end of the log while its last entry is in doubt. That entry is copied, and the position stays before it.
 	doubted      position
 	doubtedSince time.Time
-	// recent has the points that were copied within the last WriteTimeout. Another replica may never have got those writes, so
-	// they are owed after a change of the replica.
-	recent []recentIDs
-	owed   []clusterapi.PointID
+	// pass is that of the comparison with the replica.
+	pass pass
 	// sending is when the followed replica was last the only one, and the source of a transfer.
 	sending time.Time
 	// missingSince is when the shard first had no log to follow.
 	missingSince time.Time
 }
 
-type recentIDs struct {
-	ids []clusterapi.PointID
-	at  time.Time
-}
-
 const (
-	// mostRecent bounds the memory for recent points, in pages. The audit finds those that are forgotten.
-	mostRecent = 64
 	// doubtTime is how long each cycle asks whether an entry in doubt has been applied. Later, the observations tell.
 	doubtTime = 10 * time.Second
 	// mostGoals bounds the goals of a replica whose queue is stuck.
 	mostGoals = 3600
 )
 
-func (f *following) forgetRecent(before time.Time) {
-	f.recent = slices.DeleteFunc(f.recent, func(r recentIDs) bool { return r.at.Before(before) })
-}
-
 // run copies the points that the entries up to the end of a log name.
 func (l logFollower) run(ctx context.Context) error {
-	end, r := l.ends[l.peer], l.shard.record()
-	if l.peer != r.Peer {
-		l.changeReplica(ctx, end)
+	end := l.ends[l.peer]
+	if err := l.begin(ctx, end); err != nil {
+		return err
 	}
 	if len(l.goals) < mostGoals {
 		l.goals = append(l.goals, goal{end.Index, l.primary.at})
 	}
-	until := end.Index
-	if at, known := r.Logs[l.peer]; !known || at != end && !l.rests(end) || len(l.owed) > 0 {
-		err := holding(ctx, l.cycle.reading, func() (err error) {
-			until, err = l.copyEntries(ctx, end)
-			return err
-		})
-		if err != nil {
-			return err
-		}
+	until, err := l.copyUpTo(ctx, end)
+	if err != nil {
+		return err
 	}
 	if r := l.shard.record(); r.LacksDeletes || r.Transferred {
 		if err := l.removeDeleted(ctx); err != nil {
 			return err
 		}
 	}
+	if err := (comparer{l.source, &l.pass}).run(ctx); err != nil {
+		return err
+	}
 	var at time.Time
-	if at, l.goals = reached(l.goals, until); !at.IsZero() && len(l.owed) == 0 {
+	if at, l.goals = reached(l.goals, until); !at.IsZero() {
 		l.advance(at)
 		l.shard.whole.last.outrun = false
 	}
@@ -91,13 +77,51 @@ func (l logFollower) run(ctx context.Context) error {
 	return nil
 }
 
-func (l logFollower) changeReplica(ctx context.Context, end position) {
-	l.cycle.Log.InfoContext(ctx, l.name.String()+" follows the replica on the primary's peer "+l.peer.String(), l.name.field())
-	for _, r := range l.recent {
-		l.owed = append(l.owed, r.ids...)
+// begin makes the replica the source of the copy. The standby has to know that before it gets any of its points, or the next
+// follower would take the copy for that of the former source.
+func (l logFollower) begin(ctx context.Context, end position) error {
+	if since := l.since(); !hasSource(l.shard.record(), l.peer, since) {
+		l.cycle.Log.InfoContext(ctx, l.name.String()+" follows the replica on the primary's peer "+l.peer.String()+", and is compared with it", l.name.field())
+		*l.following = following{}
+		l.shard.change(func(r *record) { changeSource(r, l.peer, since, l.primary.states(l.name)) })
 	}
-	l.recent, l.goals, l.doubted, l.needed = nil, nil, position{}, end.Index
-	l.shard.change(func(r *record) { r.Peer = l.peer })
+	if !l.begun && l.shard.record().Uncompared {
+		l.needed = end.Index
+		if err := l.store(ctx, func(*record) {}); err != nil {
+			return err
+		}
+	}
+	l.begun = true
+	return l.see(ctx, end)
+}
+
+// see notes a later end of the log, if that still has the one before. A read shows the writes after the position too, and the
+// recovery from an earlier snapshot can take just those back.
+func (l logFollower) see(ctx context.Context, end position) error {
+	r := l.shard.record()
+	if r.Seen == end {
+		return nil
+	}
+	if r.Seen != (position{}) && r.Seen != r.Logs[l.peer] {
+		if err := l.continues(ctx, r.Seen); err != nil {
+			return err
+		}
+	}
+	l.shard.change(func(r *record) { r.Seen = end })
+	return nil
+}
+
+// copyUpTo is copyEntries, unless there is nothing to ask.
+func (l logFollower) copyUpTo(ctx context.Context, end position) (until uint64, err error) {
+	at, known := l.shard.record().Logs[l.peer]
+	if known && l.needed == 0 && (at == end || l.rests(end)) {
+		return end.Index, nil
+	}
+	err = holding(ctx, l.cycle.reading, func() (err error) {
+		until, err = l.copyEntries(ctx, end)
+		return err
+	})
+	return until, err
 }
 
 // rests reports whether nothing is to be asked about a last entry that has been in doubt for long.
@@ -129,10 +153,6 @@ func (l logFollower) copyEntries(ctx context.Context, end position) (until uint6
 	if !shown.lastInDoubt && shown.until < end.Index {
 		return shown.until, nil
 	}
-	if err := l.copyPoints(ctx, l.shard.record().Logs[l.peer], l.owed); err != nil {
-		return 0, err
-	}
-	l.owed = nil
 	return end.Index, nil
 }
 
@@ -195,8 +215,13 @@ func (l logFollower) copyPage(ctx context.Context, page clusterapi.LogPage) erro
 		return nil
 	}
 	l.cycle.noteBusy(l.name.String() + " has changed")
-	l.recent = append(l.recent[max(0, len(l.recent)+1-mostRecent):], recentIDs{page.IDs, time.Now()})
-	return l.copyPoints(ctx, l.ends[l.peer], page.IDs)
+	// The entries can take so long that later cycles have read the ends.
+	if end, known := l.cycle.logs.latest(l.name, l.peer); known {
+		if err := l.see(ctx, end); err != nil {
+			return err
+		}
+	}
+	return l.copyPoints(ctx, l.shard.record().Seen, page.IDs)
 }
 
 // checkDeletedVectors returns a cut for a named vector that was deleted and added again between two cycles. The definition

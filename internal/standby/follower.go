@@ -1,6 +1,7 @@
 // Package standby keeps a second cluster as a copy of a primary, and promotes it. It copies each shard once, and then the
 // points that the write-ahead log of one replica names. It never replays that log, because a write that fails applies
-// another part on each replica. It only reads the primary, and all its durable state is in the metadata of the standby.
+// another part on each replica. When it changes to another replica, it compares all points with that one. It only reads the
+// primary, and all its durable state is in the metadata of the standby.
 // docs/reference/standby.md has the guarantees and the formats.
 //
 // The decisions are pure functions, in the files whose names end in _rules, and in definition.go and shardkeys.go. The other
@@ -60,7 +61,7 @@ type Follower struct {
 	logs                           logEnds
 	budget                         budget
 	// These bound the work at one time: for the memory of the follower, and for the load on both clusters.
-	reading, describing, wholeCopies, placing *semaphore.Weighted
+	reading, describing, wholeCopies, comparing, placing *semaphore.Weighted
 
 	// acting guards the fields below, and all changes to the standby. Its holder waits for work before it lets go.
 	acting sync.Mutex
@@ -81,6 +82,7 @@ func New(o Options) *Follower {
 		reading:     semaphore.NewWeighted(atOnce),
 		describing:  semaphore.NewWeighted(atOnce),
 		wholeCopies: semaphore.NewWeighted(1),
+		comparing:   semaphore.NewWeighted(1),
 		placing:     semaphore.NewWeighted(1),
 		copies:      map[string]*collection{},
 	}

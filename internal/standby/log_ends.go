@@ -139,3 +139,9 @@ func (l *logEnds) before(s shardName, t time.Time) ends {
 	}
 	return found
 }
+
+// latest returns the last known end of a replica.
+func (l *logEnds) latest(s shardName, peer peerID) (end position, known bool) {
+	end, known = l.before(s, time.Now())[peer]
+	return end, known
+}

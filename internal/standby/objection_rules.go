@@ -112,6 +112,27 @@ func replicasDiffer(s shardName) objection {
 	}
 }
 
+// withComparisonObjections adds to a list that the copies of some shards may lack a repair, and that the replicas of others differ.
+func withComparisonObjections(others []objection, uncompared, disputed []shardName) []objection {
+	list := slices.Clone(others)
+	for _, s := range slices.SortedFunc(slices.Values(disputed), shardName.compare) {
+		if !slices.Contains(list, replicasDiffer(s)) {
+			list = append(list, replicasDiffer(s))
+		}
+	}
+	if len(uncompared) == 0 {
+		return list
+	}
+	var names []string
+	for _, s := range slices.SortedFunc(slices.Values(uncompared), shardName.compare) {
+		names = append(names, s.argument())
+	}
+	return append(list, objection{
+		fact:   "the standby may lack a repair of " + someOf(names) + ", whose comparison with a new source on the primary has not ended",
+		remedy: "let it end before a planned switch, which waits for it",
+	})
+}
+
 func replicasUnread(s shardName) objection {
 	return objection{
 		fact:   "the primary's replicas of " + s.String() + " cannot be compared, because of require_tenant_filter",

@@ -89,6 +89,7 @@ type observation struct {
 	// refusesWrites is true while the WriteGate is closed.
 	refusesWrites bool
 	views         map[clusterapi.PeerID]map[string]details
+	started       map[clusterapi.PeerID]time.Time
 	// collections is the leader's view.
 	collections map[string]details
 	versions    []string
@@ -151,7 +152,7 @@ func (o observation) checkFollowing(ctx context.Context) error {
 
 // readViews asks all peers at once for their versions and collections.
 func (o *observation) readViews(ctx context.Context) error {
-	o.views = map[clusterapi.PeerID]map[string]details{}
+	o.views, o.started = map[clusterapi.PeerID]map[string]details{}, map[clusterapi.PeerID]time.Time{}
 	var mu sync.Mutex
 	var asking errgroup.Group
 	for id, peer := range o.Peers {
@@ -160,13 +161,13 @@ func (o *observation) readViews(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			view, err := peer.Details(ctx)
+			view, process, err := peer.DetailsAndProcess(ctx)
 			if err != nil {
 				return err
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			o.views[id] = view
+			o.views[id], o.started[id] = view, process.Started.UTC()
 			o.versions = append(o.versions, version)
 			if peer == o.Leader {
 				o.collections = view

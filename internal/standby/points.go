@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +22,11 @@ type source struct {
 
 func (j *job) source(peer peerID) source { return source{j, peer} }
 
+// since is sourceSince for this replica, which is Active.
+func (s source) since() time.Time {
+	return sourceSince(s.primary.started[s.peer], s.primary.shard(s.peer, s.name).Local.Status)
+}
+
 func (s source) reader() replicaReader { return s.primary.reader(s.peer, s.name) }
 
 const (
@@ -32,8 +39,20 @@ const (
 
 // copyPoints upserts the points that a replica has, and deletes the others. at is a position that its log had before.
 func (s source) copyPoints(ctx context.Context, at position, ids []clusterapi.PointID) error {
-	ids = slices.Compact(slices.SortedFunc(slices.Values(ids), clusterapi.PointID.Compare))
 	var gone []clusterapi.PointID
+	err := s.readEach(ctx, ids, func(asked []clusterapi.PointID, points []clusterapi.Point) error {
+		gone = append(gone, missing(asked, points)...)
+		return s.target().upsert(ctx, points)
+	})
+	if err != nil {
+		return err
+	}
+	return s.delete(ctx, at, gone)
+}
+
+// readEach reads whole points in portions, and calls a function with those that the replica has of each.
+func (s source) readEach(ctx context.Context, ids []clusterapi.PointID, do func(asked []clusterapi.PointID, found []clusterapi.Point) error) error {
+	ids = slices.Compact(slices.SortedFunc(slices.Values(ids), clusterapi.PointID.Compare))
 	for len(ids) > 0 {
 		asked := ids[:s.reader().mostIDs(min(len(ids), cmp.Or(s.shard.perRead, firstRead)))]
 		points, err := s.read(ctx, asked, true)
@@ -45,12 +64,12 @@ func (s source) copyPoints(ctx context.Context, at position, ids []clusterapi.Po
 			return err
 		}
 		s.shard.fitReads(points)
-		if err := s.target().upsert(ctx, points); err != nil {
+		if err := do(asked, points); err != nil {
 			return err
 		}
-		gone, ids = append(gone, missing(asked, points)...), ids[len(asked):]
+		ids = ids[len(asked):]
 	}
-	return s.delete(ctx, at, gone)
+	return nil
 }
 
 // fitReads sets the size of the next read by the points of the last one.
@@ -116,8 +135,47 @@ func (s source) confirm(ctx context.Context, at position) error {
 	if s.cycle.distrust != nil {
 		return nil
 	}
+	return s.continues(ctx, at)
+}
+
+// continues returns ErrLogCut unless the log of the replica has a position.
+func (s source) continues(ctx context.Context, at position) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	nothing := clusterapi.LogRange{Collection: s.name.collection, Shard: s.name.id, After: &at}
-	return now.Peers[s.peer].LogIDs(ctx, nothing, func(clusterapi.LogPage) error { return nil })
+	return s.reader().LogIDs(ctx, nothing, func(clusterapi.LogPage) error { return nil })
 }
+
+// unwritten returns those of some points that the replica has not changed since they were copied. It logs a write before it
+// applies it.
+func (s source) unwritten(ctx context.Context, ids []clusterapi.PointID) ([]clusterapi.PointID, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	left := map[clusterapi.PointID]bool{}
+	for _, id := range ids {
+		left[id] = true
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	copied := s.shard.record().Logs[s.peer]
+	if doubted := s.shard.following.doubted; doubted.Index > copied.Index {
+		copied = doubted
+	}
+	later := clusterapi.LogRange{Collection: s.name.collection, Shard: s.name.id, After: &copied, Until: math.MaxUint64}
+	err := s.reader().LogIDs(ctx, later, func(page clusterapi.LogPage) error {
+		for _, id := range page.IDs {
+			delete(left, id)
+		}
+		if page.Transferred || len(page.DeletedVectors) > 0 {
+			return errRewritten
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.SortedFunc(maps.Keys(left), clusterapi.PointID.Compare), s.confirm(ctx, copied)
+}
+
+var errRewritten = errors.New("a transfer or the removal of a vector has changed any of its points meanwhile")

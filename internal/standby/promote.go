@@ -100,7 +100,7 @@ func (p *promoter) catchUp(ctx context.Context) error {
 	case err != nil:
 		return err
 	case p.compared || p.AllowDifferingReplicas:
-		return p.checkObjections(p.pair.objections)
+		return p.checkObjections(p.board.andComparisons(p.pair.objections))
 	}
 	found, err := last.compareReplicas(ctx)
 	if err != nil {
@@ -108,7 +108,7 @@ func (p *promoter) catchUp(ctx context.Context) error {
 	}
 	// The comparison overrules what the counts and the primary's tend have said.
 	objections := slices.Concat(p.pair.objections, found)
-	if err := p.checkObjections(objections); err != nil {
+	if err := p.checkObjections(p.board.andComparisons(objections)); err != nil {
 		p.board.setObjections(objections)
 		return err
 	}
@@ -128,7 +128,7 @@ func (p *promoter) lastCycle(ctx context.Context) (*cycle, error) {
 		return nil, err
 	}
 	p.closedSince = cmp.Or(p.closedSince, primary.at)
-	c := &cycle{Follower: p.Follower, final: true, closedSince: p.closedSince}
+	c := &cycle{Follower: p.Follower, final: true, closedSince: p.closedSince, skipsComparisons: p.AllowDifferingReplicas}
 	if err := c.run(ctx, nil); err != nil {
 		return nil, err
 	}

@@ -38,12 +38,31 @@ func (o observation) storeMetadata(ctx context.Context, collection string, metad
 // store alters the record of the shard, and returns when the standby has that.
 func (j *job) store(ctx context.Context, alter func(*record)) error {
 	j.shard.change(alter)
-	return j.shard.of.storeRecords(ctx, j.standby, []*shard{j.shard})
+	c := j.shard.of
+	c.storing.Lock()
+	defer c.storing.Unlock()
+	if j.shard.isStored() {
+		return nil
+	}
+	// All shards of a peer change their source at once, and the first of them stores the others too.
+	shards, _ := c.overdue()
+	return c.writeRecords(ctx, j.standby, append(shards, j.shard))
+}
+
+func (s *shard) isStored() bool {
+	s.of.mu.Lock()
+	defer s.of.mu.Unlock()
+	return encode(s.stored) == encode(s.current)
 }
 
 func (c *collection) storeRecords(ctx context.Context, standby observation, shards []*shard) error {
 	c.storing.Lock()
 	defer c.storing.Unlock()
+	return c.writeRecords(ctx, standby, shards)
+}
+
+// writeRecords needs c.storing.
+func (c *collection) writeRecords(ctx context.Context, standby observation, shards []*shard) error {
 	// A record must not return to a collection that another follower has promoted.
 	if err := standby.checkFollowing(ctx); err != nil {
 		return err
@@ -76,10 +95,14 @@ func outdated(stored, current record, age time.Duration) bool {
 	// The progress does not cover a shard without a time.
 	gainsTime := stored.Writes.IsZero() && !current.Writes.IsZero()
 	flagged := stored.LacksDeletes != current.LacksDeletes || stored.Hidden != current.Hidden
-	moved := !maps.Equal(stored.Logs, current.Logs) || stored.Transferred != current.Transferred
+	doubted := stored.Uncompared != current.Uncompared || stored.Suspect != current.Suspect
+	changedSource := !hasSource(stored, current.Peer, current.Started)
+	moved := !maps.Equal(stored.Logs, current.Logs) || stored.Transferred != current.Transferred || stored.Seen != current.Seen
+	moved = moved || encode(stored.NextCompared) != encode(current.NextCompared)
 	audited := encode(stored.NextID) != encode(current.NextID) || encode(stored.NextPoint) != encode(current.NextPoint)
 	due := moved && age >= positionsEvery || audited && age >= auditsEvery
-	return gainsTime || flagged || due
+	urgent := gainsTime || flagged || doubted || changedSource
+	return urgent || due
 }
 
 // overdue returns the shards whose records are outdated, and when the last one was stored.

@@ -47,7 +47,7 @@ func (j *job) run(ctx context.Context) error {
 			return wholeCopier{j, &j.shard.whole}.run(ctx)
 		}
 		err = j.take(ctx, next)
-		if err == nil {
+		if err == nil && next.peer == j.shard.record().Peer {
 			return auditor{j.source(next.peer)}.runIfDue(ctx)
 		}
 		if !errors.Is(err, clusterapi.ErrLogCut) {
@@ -64,7 +64,6 @@ func (j *job) take(ctx context.Context, next step) error {
 	j.shard.following.missingSince = time.Time{}
 	switch next.kind {
 	case unchanged:
-		j.shard.change(func(r *record) { r.Peer = next.peer })
 		j.advance(j.endsAt())
 		return nil
 	case cleans:
@@ -123,6 +122,7 @@ func (j *job) facts() shardFacts {
 		followable:     j.followable(),
 		showsDeletes:   j.showsDeletes(),
 		mayHaveChanged: j.mayHaveChanged(),
+		final:          j.cycle.final,
 		justSent:       time.Since(j.shard.following.sending) < justNow,
 		patient:        !j.cycle.final && j.primary.bytesOf(j.name) > cheapCopy && time.Since(j.shard.following.missingSince) < j.cycle.Patience,
 	}
@@ -158,11 +158,12 @@ func (j *job) endsAt() time.Time {
 // advance moves the recovery point, and the positions in the logs of the other replicas. An entry that one of these had a
 // whole WriteTimeout earlier has reached the followed replica since, or that replica is no longer Active.
 func (j *job) advance(to time.Time) {
-	settled := to.Add(-j.cycle.WriteTimeout)
-	others := j.cycle.logs.before(j.name, settled)
+	others := j.cycle.logs.before(j.name, to.Add(-j.cycle.WriteTimeout))
 	states := j.primary.states(j.name)
 	j.shard.change(func(r *record) {
-		r.Writes = latest(r.Writes, to)
+		if !r.Suspect {
+			r.Writes = latest(r.Writes, to)
+		}
 		for peer, end := range others {
 			if peer != r.Peer && j.cycle.distrust == nil {
 				r.Logs[peer] = end
@@ -170,7 +171,6 @@ func (j *job) advance(to time.Time) {
 		}
 		maps.DeleteFunc(r.Logs, func(peer peerID, _ position) bool { _, has := states[peer]; return !has })
 	})
-	j.shard.following.forgetRecent(settled)
 }
 
 // halt records why a shard is no longer copied, so that the halt outlasts its cause and this process.

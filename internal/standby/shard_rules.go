@@ -69,6 +69,8 @@ type shardFacts struct {
 	followable, showsDeletes bool
 	// mayHaveChanged is true if equal ends do not prove that the shard is unchanged.
 	mayHaveChanged bool
+	// final is true while clients wait for a promotion.
+	final bool
 	// justSent is true if the followed replica was the only one, and was being transferred, a moment ago.
 	justSent bool
 	// patient is true while a whole copy would cost more than to wait for a replica that is away.
@@ -118,16 +120,36 @@ func planShard(f shardFacts) (step, error) {
 
 // stepWith takes the Active replicas in whose logs the record has a position, the preferred one first.
 func (f shardFacts) stepWith(known []peerID) step {
-	same := slices.IndexFunc(known, func(peer peerID) bool { return f.ends[peer] == f.record.Logs[peer] })
-	switch {
-	case f.followable:
+	r := f.record
+	if f.followable {
 		return step{follows, known[0]}
-	case f.record.LacksDeletes:
-		return step{cleans, known[0]}
-	case same >= 0 && !f.record.Transferred && !f.mayHaveChanged:
-		return step{unchanged, known[same]}
 	}
-	return step{kind: copiesWhole}
+	if _, active := f.ends[r.Peer]; !active && f.awaitsSource() {
+		return f.unchangedOn(known)
+	}
+	switch {
+	case known[0] != r.Peer || r.Uncompared:
+		return step{kind: copiesWhole}
+	case r.LacksDeletes:
+		return step{cleans, r.Peer}
+	}
+	return f.unchangedOn(known[:1])
+}
+
+// awaitsSource reports whether the other replicas may show for now that nothing is written to a shard that cannot follow. Only
+// its source shows that it was not repaired, when it is Active again.
+func (f shardFacts) awaitsSource() bool {
+	_, stays := f.states[f.record.Peer]
+	settled := !f.record.LacksDeletes && !f.record.Uncompared
+	return stays && settled && !f.final
+}
+
+func (f shardFacts) unchangedOn(peers []peerID) step {
+	same := slices.IndexFunc(peers, func(peer peerID) bool { return f.ends[peer] == f.record.Logs[peer] })
+	if same < 0 || f.record.Transferred || f.mayHaveChanged {
+		return step{kind: copiesWhole}
+	}
+	return step{unchanged, peers[same]}
 }
 
 // mayReturn reports whether the primary still has a replica whose log could be followed.

@@ -242,7 +242,8 @@ func (w wholeCopier) noteReplaced(ctx context.Context, source wholeSource, targe
 	return w.store(ctx, func(r *record) {
 		next := record{
 			Version: marks.RecordVersion, Writes: r.Writes, Peer: source.peer, Logs: ends{source.peer: source.end},
-			Copied: time.Now().UTC(), LacksDeletes: !source.idle, Cleaned: r.Cleaned, Hidden: r.Hidden, NextID: r.NextID, NextPoint: r.NextPoint,
+			Started: w.source(source.peer).since(),
+			Copied:  time.Now().UTC(), LacksDeletes: !source.idle, Cleaned: r.Cleaned, Hidden: r.Hidden, NextID: r.NextID, NextPoint: r.NextPoint,
 		}
 		if source.idle {
 			next.Writes = source.at

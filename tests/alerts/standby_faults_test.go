@@ -37,7 +37,7 @@ func proxyOf(t *testing.T, server *qdrantprocess.Server) *httptest.Server {
 	target, err := url.Parse(server.URL())
 	require.NoError(t, err)
 	forward := httputil.NewSingleHostReverseProxy(target)
-	forward.Transport = sidecartest.Start(t, server)
+	forward.Transport = sidecartest.Start(t, "", server)
 	link := httptest.NewServer(http.StripPrefix("/peers/0", forward))
 	t.Cleanup(link.Close)
 	return link

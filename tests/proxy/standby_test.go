@@ -18,7 +18,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
@@ -105,7 +104,7 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	require.NoError(t, from.Upsert(t.Context(), name, clusterapi.Object{"id": 1, "vector": clusterapi.Object{}}))
 	version, err := to.Version(t.Context())
 	require.NoError(t, err)
-	sidecar := httptest.NewServer(wal.ChangesHandler(primary.Storage(), func() []string { return []string{key} }))
+	sidecar := httptest.NewServer(standby.SidecarHandler(primary.Storage(), from, func() []string { return []string{key} }))
 	t.Cleanup(sidecar.Close)
 	objects := chart.Render(t, "{proxy: {enabled: true, only: true}, shepherd: {enabled: true, image: {repository: shepherd}}, "+asStandby+"}")
 	pod := profile.Pod{REST: profile.AddressesOf(primary).REST, Changes: sidecar.Listener.Addr().String()}
@@ -125,6 +124,11 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 
 	_, err = clusterapi.New(url+"/peers/0", "").LogEnds(t.Context(), "")
 	assert.True(t, clusterapi.HasStatus(err, http.StatusUnauthorized), err)
+	_, err = clusterapi.New(url+"/peers/0", "").Digests(t.Context(), clusterapi.DigestRange{Collection: name})
+	assert.True(t, clusterapi.HasStatus(err, http.StatusUnauthorized), err)
+	digests, err := clusterapi.New(url+"/peers/0", key).Digests(t.Context(), clusterapi.DigestRange{Collection: name})
+	require.NoError(t, err)
+	assert.Len(t, digests.Points, 2)
 	earlier, err := clusterapi.New(url+"/peers/0", key).StreamPartial(t.Context(), name, 0, clusterapi.Manifest{})
 	require.NoError(t, err, "the follower of ca5ec73 works against this primary")
 	require.NoError(t, earlier.Close())

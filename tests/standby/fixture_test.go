@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -56,7 +57,7 @@ func startRegion(t testing.TB, n int, env ...string) *region {
 	t.Helper()
 	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Env: append([]string{"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1"}, env...)})
 	r := &region{Cluster: c, URL: c.Servers[0].URL(), api: clusterapi.New(c.Servers[0].URL(), "")}
-	r.direct = sidecartest.Start(t, c.Servers...)
+	r.direct = sidecartest.Start(t, "", c.Servers...)
 	if version := must(r.api.Version(t.Context()))(t); serverversion.Parse(version).Compare(serverversion.Parse(serverversion.Newest)) < 0 {
 		t.Skipf("SKIP: a standby needs Qdrant %s or later, not %s; set QDRANT_BIN", serverversion.Newest, version)
 	}
@@ -274,6 +275,13 @@ func (p *pair) awaitCopy(t *testing.T, name string) {
 func (p *pair) metrics(t *testing.T) string {
 	t.Helper()
 	return string(must(testutil.CollectAndFormat(p.Follower, expfmt.TypeTextPlain, "shepherd_standby_audits_total"))(t))
+}
+
+// received returns the bytes from the primary since the follower has started.
+func (p *pair) received(t *testing.T) float64 {
+	t.Helper()
+	fields := strings.Fields(string(must(testutil.CollectAndFormat(p.Follower, expfmt.TypeTextPlain, "shepherd_standby_received_bytes_total"))(t)))
+	return must(strconv.ParseFloat(fields[len(fields)-1], 64))(t)
 }
 
 // run runs the follower in the background.

@@ -20,12 +20,17 @@ func ChangesHandler(storage string, keys func() []string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+clusterapi.LogEndsPath, l.serveEnds)
 	mux.HandleFunc("POST "+clusterapi.LogIDsPath, l.serveIDs)
+	return RequireKey(keys, mux)
+}
+
+// RequireKey passes the requests with one of the API keys on, or all if keys is nil.
+func RequireKey(keys func() []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if keys != nil && !isAmong(r.Header.Get("api-key"), keys()) {
 			http.Error(w, needsKey, http.StatusUnauthorized)
 			return
 		}
-		mux.ServeHTTP(w, r)
+		next.ServeHTTP(w, r)
 	})
 }
 

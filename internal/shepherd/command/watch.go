@@ -13,6 +13,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 type watchOptions struct {
@@ -91,7 +92,7 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	if peers.Keys.Keyless() {
 		keys = nil
 	}
-	c.Changes = wal.ChangesHandler(c.Storage, keys)
+	c.Changes = standby.SidecarHandler(c.Storage, peers.Client(c.Pod), keys)
 	if o.auditDirectory != "" {
 		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
 	}

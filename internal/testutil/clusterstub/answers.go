@@ -65,6 +65,8 @@ func (c *Cluster) answer(w http.ResponseWriter, request Request) {
 		http.Error(w, "it is not loaded", http.StatusInternalServerError)
 	case strings.HasSuffix(r.route, "/snapshot"), strings.HasSuffix(r.route, "/partial/create"):
 		writeSnapshot(w, r.replica.Content)
+	case r.route == "POST "+clusterapi.DigestsPath:
+		http.Error(w, "the caller is to read the points itself", http.StatusNotFound)
 	case r.route == "POST "+clusterapi.LogIDsPath:
 		c.answerLogIDs(w, request)
 	case strings.HasPrefix(r.route, "GET ") && strings.Contains(r.route, "/snapshots"):
@@ -170,7 +172,7 @@ func (c *Cluster) telemetry(peer clusterapi.PeerID) object {
 		return object{"id": name, "config": collection.Config, "shards": shards, "resharding": resharding}
 	})
 	return object{
-		"app":         object{"version": c.version(), "startup": time.Unix(1, 0)},
+		"app":         object{"version": c.version(), "startup": time.Unix(1+c.Restarts[peer], 0)},
 		"collections": object{"number_of_collections": len(collections), "collections": collections, "snapshots": c.runningSnapshots(peer)},
 		"cluster":     object{"status": object{"peer_id": peer}},
 	}

@@ -28,6 +28,7 @@ type Cluster struct {
 	Peers []clusterapi.PeerID
 	// Away has the peers that do not answer.
 	Away        map[clusterapi.PeerID]bool
+	Restarts    map[clusterapi.PeerID]int64
 	Commit      uint64
 	Metadata    map[string]string
 	Aliases     map[string]string
@@ -103,6 +104,7 @@ func New(peers ...clusterapi.PeerID) *Cluster {
 	return &Cluster{
 		Peers:       peers,
 		Away:        map[clusterapi.PeerID]bool{},
+		Restarts:    map[clusterapi.PeerID]int64{},
 		Commit:      100,
 		Metadata:    map[string]string{},
 		Aliases:     map[string]string{},

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 // Transport has the address of a sidecar by that of its server.
@@ -18,12 +18,12 @@ type Transport map[string]string
 
 var direct = &http.Transport{DisableKeepAlives: true}
 
-// Start starts a sidecar for each server. It needs no key, and outlives its server.
-func Start(t testing.TB, servers ...*qdrantprocess.Server) Transport {
+// Start starts a sidecar for each server, which has the API key. The sidecar asks for none, and outlives its server.
+func Start(t testing.TB, apiKey string, servers ...*qdrantprocess.Server) Transport {
 	t.Helper()
 	sidecars := Transport{}
 	for _, server := range servers {
-		sidecar := httptest.NewServer(wal.ChangesHandler(server.Storage(), nil))
+		sidecar := httptest.NewServer(standby.SidecarHandler(server.Storage(), clusterapi.New(server.URL(), apiKey), nil))
 		t.Cleanup(sidecar.Close)
 		sidecars[server.URL()] = sidecar.Listener.Addr().String()
 	}
@@ -42,7 +42,7 @@ func (t Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 // Cluster returns the servers as a follower needs its primary.
 func Cluster(t testing.TB, apiKey string, servers ...*qdrantprocess.Server) (c clusterclient.Cluster) {
 	t.Helper()
-	client := &http.Client{Transport: Start(t, servers...)}
+	client := &http.Client{Transport: Start(t, apiKey, servers...)}
 	for _, server := range servers {
 		c.Seeds = append(c.Seeds, clusterapi.NewWithHTTP(server.URL(), apiKey, client))
 	}

@@ -10,7 +10,7 @@ map "$request_method $request_uri" $peer {
     {{- $pod := print $host ":6333$rest" }}
     "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot(/partial/manifest)?)?)?)$" {{ $pod }};
     "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
-    "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|ends\?since=\w*))$" {{ $host }}:6342$rest;
+    "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|digests|ends\?since=\w*))$" {{ $host }}:6342$rest;
 }
 {{- end }}
 
