@@ -53,6 +53,8 @@ type LogRange struct {
 	Shard      ShardID `json:"shard"`
 	// After is nil for all entries since the replica was recovered from a snapshot.
 	After *LogPosition `json:"after"`
+	// Skip is how many ids of the first entry are left out. The sidecar of an earlier release sends them too.
+	Skip uint64 `json:"skip,omitempty"`
 	// Until is the index of the first entry that is left out.
 	Until uint64 `json:"until"`
 }
@@ -66,6 +68,8 @@ type LogPage struct {
 	DeletedVectors []string `json:"deletedVectors,omitempty"`
 	// End follows the last entry whose ids this page and the earlier ones have. It is nil in the midst of an entry.
 	End *LogPosition `json:"end,omitempty"`
+	// Within is how many ids of the entry after those this page and the earlier ones have, with the skipped ones.
+	Within uint64 `json:"within,omitempty"`
 	// Last is true in the last page. Cut says instead why the entries cannot be read to their end.
 	Last bool   `json:"last,omitempty"`
 	Cut  string `json:"cut,omitempty"`

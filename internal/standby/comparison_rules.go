@@ -35,7 +35,7 @@ func changeSource(r *record, peer peerID, since time.Time, states map[peerID]clu
 	_, continues := r.Logs[r.Peer]
 	overwritten := former != clusterapi.Dead && (former != clusterapi.Active || !continues)
 	r.Suspect = r.Suspect || stays && overwritten
-	r.Peer, r.Started, r.Seen = peer, since, position{}
+	r.Peer, r.Started, r.Seen, r.Within = peer, since, position{}, 0
 	r.Uncompared, r.NextCompared = true, nil
 }
 

@@ -28,6 +28,8 @@ type following struct {
 	// doubted is the end of the log while its last entry is in doubt. That entry is copied, and the position stays before it.
 	doubted      position
 	doubtedSince time.Time
+	// doubting is how far the copy of such an entry has come.
+	doubting cursor
 	// pass is that of the comparison with the replica.
 	pass pass
 	// sending is when the followed replica was last the only one, and the source of a transfer.
@@ -141,14 +143,13 @@ func (l logFollower) copyEntries(ctx context.Context, end position) (until uint6
 		return 0, errors.New("waiting for the queued writes of another replica of the primary")
 	}
 	l.needed = 0
-	if err := l.copyRange(ctx, shown.until, true); err != nil {
+	if err := l.copyRange(ctx, cursorOf(l.shard.record()), shown.until, l.keep); err != nil {
 		return 0, err
 	}
 	if shown.lastInDoubt && l.doubted != end {
-		if err := l.copyRange(ctx, end.Index, false); err != nil {
+		if err := l.copyDoubted(ctx, end); err != nil {
 			return 0, err
 		}
-		l.doubted, l.doubtedSince = end, time.Now()
 	}
 	if !shown.lastInDoubt && shown.until < end.Index {
 		return shown.until, nil
@@ -178,26 +179,62 @@ func (l logFollower) applied(ctx context.Context, end position) (applied, error)
 	return appliedByQueue(end, manifest.Version(), status.Queue), nil
 }
 
-// copyRange copies the points of the entries from the shard's position up to an index.
-func (l logFollower) copyRange(ctx context.Context, until uint64, moves bool) error {
-	entries := clusterapi.LogRange{Collection: l.name.collection, Shard: l.name.id, Until: until}
-	if at, known := l.shard.record().Logs[l.peer]; known {
-		entries.After = &at
+// keep moves the record.
+func (l logFollower) keep(c cursor) {
+	l.shard.change(func(r *record) {
+		r.Within = c.within
+		if c.at != nil {
+			r.Logs[l.peer] = *c.at
+		}
+	})
+}
+
+// copyDoubted copies the last entry of the log, and leaves the record before it.
+func (l logFollower) copyDoubted(ctx context.Context, end position) error {
+	from := cursorOf(l.shard.record())
+	if from.isAt(l.doubting.at) {
+		from.within = max(from.within, l.doubting.within)
 	}
+	if err := l.copyRange(ctx, from, end.Index, func(c cursor) { l.doubting = c }); err != nil {
+		return err
+	}
+	l.doubted, l.doubtedSince = end, time.Now()
+	return nil
+}
+
+// copyRange copies the points of the entries up to an index, and calls a function after each page. A proxy ends a stream that
+// is read slowly, so it asks for the rest as long as each answer brings it further.
+func (l logFollower) copyRange(ctx context.Context, from cursor, until uint64, note func(cursor)) error {
+	for {
+		var failed error
+		progressed := false
+		entries := clusterapi.LogRange{Collection: l.name.collection, Shard: l.name.id, After: from.at, Skip: from.within, Until: until}
+		err := l.eachPage(ctx, entries, func(page clusterapi.LogPage) error {
+			if failed = l.copyPage(ctx, page); failed != nil {
+				return failed
+			}
+			next, moved := from.after(page)
+			from, progressed = next, progressed || moved
+			note(from)
+			return nil
+		})
+		broke := err != nil && failed == nil && !errors.Is(err, clusterapi.ErrLogCut)
+		if !broke || !progressed {
+			return err
+		}
+	}
+}
+
+// eachPage gives up on a stream that stalls, however long the function takes.
+func (l logFollower) eachPage(ctx context.Context, entries clusterapi.LogRange, do func(clusterapi.LogPage) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stall := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
 	defer stall.Stop()
-	return l.primary.Peers[l.peer].LogIDs(ctx, entries, func(page clusterapi.LogPage) error {
+	return l.reader().LogIDs(ctx, entries, func(page clusterapi.LogPage) error {
 		stall.Stop()
 		defer stall.Reset(stallTimeout)
-		if err := l.copyPage(ctx, page); err != nil {
-			return err
-		}
-		if moves && page.End != nil {
-			l.shard.change(func(r *record) { r.Logs[l.peer] = *page.End })
-		}
-		return nil
+		return do(page)
 	})
 }
 

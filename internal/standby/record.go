@@ -98,7 +98,7 @@ func outdated(stored, current record, age time.Duration) bool {
 	doubted := stored.Uncompared != current.Uncompared || stored.Suspect != current.Suspect
 	changedSource := !hasSource(stored, current.Peer, current.Started)
 	moved := !maps.Equal(stored.Logs, current.Logs) || stored.Transferred != current.Transferred || stored.Seen != current.Seen
-	moved = moved || encode(stored.NextCompared) != encode(current.NextCompared)
+	moved = moved || stored.Within != current.Within || encode(stored.NextCompared) != encode(current.NextCompared)
 	audited := encode(stored.NextID) != encode(current.NextID) || encode(stored.NextPoint) != encode(current.NextPoint)
 	due := moved && age >= positionsEvery || audited && age >= auditsEvery
 	urgent := gainsTime || flagged || doubted || changedSource

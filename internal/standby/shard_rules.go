@@ -229,3 +229,28 @@ func reached(goals []goal, index uint64) (at time.Time, later []goal) {
 	}
 	return at, goals
 }
+
+// cursor is a position in a log, and how many ids of the entry after it are copied.
+type cursor struct {
+	// at is nil for the beginning of the log of a replica that was recovered from a snapshot.
+	at     *position
+	within uint64
+}
+
+func cursorOf(r record) cursor {
+	at, known := r.Logs[r.Peer]
+	if !known {
+		return cursor{within: r.Within}
+	}
+	return cursor{&at, r.Within}
+}
+
+func (c cursor) isAt(p *position) bool { return c.at == p || c.at != nil && p != nil && *c.at == *p }
+
+// after returns the cursor once a page is copied, and whether that is further on.
+func (c cursor) after(page clusterapi.LogPage) (_ cursor, moved bool) {
+	if page.End != nil && !c.isAt(page.End) {
+		return cursor{page.End, page.Within}, true
+	}
+	return cursor{c.at, max(c.within, page.Within)}, page.Within > c.within
+}

@@ -142,6 +142,26 @@ func TestIDsComeInPagesAndEndAtAnIndex(t *testing.T) {
 	assert.Equal(t, []clusterapi.LogPage{{IDs: []clusterapi.PointID{{Num: 3}}, End: v.end(), Last: true}}, rest)
 }
 
+func TestIDsGoOnInTheMidstOfAnEntry(t *testing.T) {
+	t.Parallel()
+	many := make([]any, 2500)
+	for i := range many {
+		many[i] = i
+	}
+	v := withSidecar(t)
+	v.write("c", "open-1", 7)
+	begin := v.end()
+	v.write("c", "open-1", 7, deleting(t, many...), deleting(t, many...))
+	type summary struct{ first, within uint64 }
+	var pages []summary
+	rest := clusterapi.LogRange{Collection: "c", After: begin, Skip: 1200, Until: 2}
+	require.NoError(t, v.LogIDs(t.Context(), rest, func(page clusterapi.LogPage) error {
+		pages = append(pages, summary{page.IDs[0].Num, page.Within})
+		return nil
+	}))
+	assert.Equal(t, []summary{{1200, 2200}, {2200, 700}, {700, 1700}, {1700, 0}}, pages)
+}
+
 func TestTheLogOfARecoveredReplica(t *testing.T) {
 	t.Parallel()
 	v := withSidecar(t)

@@ -64,6 +64,8 @@ type idReader struct {
 	from *bufio.Reader
 	page clusterapi.LogPage
 	send func(clusterapi.LogPage) error
+	// within counts the ids of the present entry, and omitted is how many of them the caller has already.
+	within, omitted uint64
 }
 
 // item is the head of a CBOR item.
@@ -228,8 +230,13 @@ func (r *idReader) readID(i item) error {
 			id.UUID = formatUUID(raw)
 		}
 	}
+	r.within++
+	if r.within <= r.omitted {
+		return nil
+	}
 	if len(r.page.IDs) == pageIDs {
 		full := r.page
+		full.Within = r.within - 1
 		r.page = clusterapi.LogPage{Transferred: full.Transferred}
 		if err := r.send(full); err != nil {
 			return err
@@ -245,9 +252,10 @@ func (r *idReader) readDeletedVector(i item) error {
 	return err
 }
 
-// eachPage calls a function with the ids that the entries before an index name. It returns the place after them.
-func (t *Tail) eachPage(until uint64, send func(clusterapi.LogPage) error) (place, error) {
-	r := idReader{from: bufio.NewReaderSize(nil, bufferSize), send: send}
+// eachPage calls a function with the ids that the entries before an index name, but for some of the first entry. It returns
+// the place after them.
+func (t *Tail) eachPage(skip, until uint64, send func(clusterapi.LogPage) error) (place, error) {
+	r := idReader{from: bufio.NewReaderSize(nil, bufferSize), send: send, omitted: skip}
 	at := place{Position: t.begin}
 	for _, p := range t.pieces {
 		for offset := p.offset; offset < p.offset+p.size && at.Index < until; offset = at.offset {
@@ -256,7 +264,7 @@ func (t *Tail) eachPage(until uint64, send func(clusterapi.LogPage) error) (plac
 				return at, err
 			}
 			next.Index = at.Index + 1
-			at, r.page.End = next, &next.Position
+			at, r.page.End, r.within, r.omitted = next, &next.Position, 0, 0
 		}
 	}
 	// The same index can be the end of one file and the beginning of the next.
@@ -295,6 +303,6 @@ func crcBefore(f io.ReaderAt, offset int64) (uint32, error) {
 
 // IDs calls a function with the ids that the entries of the tail name, a page at a time.
 func (t *Tail) IDs(each func(clusterapi.LogPage) error) error {
-	_, err := t.eachPage(t.End.Index, each)
+	_, err := t.eachPage(0, t.End.Index, each)
 	return err
 }

@@ -180,7 +180,7 @@ func (l *logs) ids(r clusterapi.LogRange, send func(clusterapi.LogPage) error) e
 		return err
 	}
 	defer tail.Close()
-	end, err := tail.eachPage(r.Until, send)
+	end, err := tail.eachPage(r.Skip, r.Until, send)
 	if err == nil && end.offset > 0 {
 		l.with(name, func(replica *replicaLog) { replica.remember(end) })
 	}
