@@ -27,9 +27,9 @@ type collection struct {
 	uuid    string
 	// defined has the serials of the observations in which the copy had the primary's definition.
 	defined [2]uint64
-	// indexes are the primary's, and indexesOf the raft commit for which they hold.
+	// indexes are the primary's, and indexesOf its state for which they hold.
 	indexes   object
-	indexesOf uint64
+	indexesOf string
 	// copiedIndexes are the standby's, and copiedFor the digest of the schema in its mark when they were read.
 	copiedIndexes object
 	copiedFor     string

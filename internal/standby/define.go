@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -149,17 +150,31 @@ func (d *definer) defineHarmless(ctx context.Context) (bool, error) {
 	return true, d.standby.Leader.UpdateCollection(ctx, d.copied.name, update)
 }
 
-// primaryIndexes asks only after a change of the primary's consensus.
+// primaryIndexes asks only after a change of the primary's consensus or of the collection's replicas. A description lists an
+// index when a replica has built it, which can be long after the consensus has agreed on it.
 func (d *definer) primaryIndexes(ctx context.Context) (object, error) {
-	if d.copied.indexesOf == d.primary.Commit && !d.final {
+	state := d.primary.stateOf(d.copied.name)
+	if d.copied.indexesOf == state && !d.final {
 		return d.copied.indexes, nil
 	}
-	indexes, err := d.readIndexes(ctx, d.primary.Leader)
-	d.copied.indexes, d.copied.indexesOf = indexes, 0
-	if err == nil && d.primary.settled {
-		d.copied.indexesOf = d.primary.Commit
+	peers := []*clusterapi.Client{d.primary.Leader}
+	if d.final { // the leader's replica may be the last to build one
+		peers = append(d.primary.Clients(), d.primary.Leader)
 	}
-	return indexes, err
+	d.copied.indexes, d.copied.indexesOf = nil, ""
+	indexes := object{}
+	for _, peer := range peers {
+		listed, err := d.readIndexes(ctx, peer)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(indexes, listed)
+	}
+	d.copied.indexes = indexes
+	if d.primary.settled {
+		d.copied.indexesOf = state
+	}
+	return indexes, nil
 }
 
 func (d *definer) readIndexes(ctx context.Context, peer *clusterapi.Client) (indexes object, err error) {

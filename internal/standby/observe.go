@@ -257,6 +257,15 @@ func (o observation) agreesOn(collection string) bool {
 	return true
 }
 
+// stateOf changes with the consensus, and whenever a replica of a collection has applied a write or ended an optimization.
+func (o observation) stateOf(collection string) string {
+	replicas := map[peerID][]clusterapi.ShardDetails{}
+	for peer, view := range o.views {
+		replicas[peer] = view[collection].Shards
+	}
+	return marks.Digest([]any{o.Commit, replicas})
+}
+
 // sendsOnlyReplica reports whether a peer has the one Active replica of a shard, and transfers it. The receiver then logs
 // every write from now on.
 func (o observation) sendsOnlyReplica(peer peerID, s shardName) bool {

@@ -99,8 +99,12 @@ func (p *promoter) catchUp(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case p.compared || p.AllowDifferingReplicas:
+	case p.compared:
 		return p.checkObjections(p.board.andComparisons(p.pair.objections))
+	case p.AllowDifferingReplicas:
+		// This cycle may have waited for an index, which only the next one finds.
+		p.compared = true
+		return p.catchUp(ctx)
 	}
 	found, err := last.compareReplicas(ctx)
 	if err != nil {
@@ -135,7 +139,7 @@ func (p *promoter) lastCycle(ctx context.Context) (*cycle, error) {
 	if why := c.busy.Load(); why != nil {
 		return nil, errors.New(*why)
 	}
-	if p.compared {
+	if p.compared && !p.AllowDifferingReplicas {
 		p.board.setObjections(p.pair.objections)
 	}
 	return c, mayCatchUp(c.primary)
