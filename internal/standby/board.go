@@ -148,8 +148,14 @@ func (b *board) setShard(s shardName, status shardStatus) {
 	b.with(s.collection, func(e *entry) { e.shards[s.id] = status })
 }
 
-func (b *board) setDefined(name string, at time.Time, n notes) {
-	b.with(name, func(e *entry) { e.defined, e.notes = at, n })
+// setDefined notes that a copy has the primary's definition of some time, but for the shard keys that an error names.
+func (b *board) setDefined(name string, at time.Time, n notes, lacksKeys error) {
+	b.with(name, func(e *entry) {
+		e.notes, e.problem = n, lacksKeys
+		if lacksKeys == nil {
+			e.defined = at
+		}
+	})
 }
 
 func (b *board) setDropped(name, dropped string) (changed bool) {

@@ -3,7 +3,6 @@ package standby
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -27,6 +26,8 @@ type collection struct {
 	uuid    string
 	// defined has the serials of the observations in which the copy had the primary's definition.
 	defined [2]uint64
+	// lacksKeys says why a shard key of the primary was left out then, or is nil.
+	lacksKeys error
 	// indexes are the primary's, and indexesOf its state for which they hold.
 	indexes   object
 	indexesOf string
@@ -177,29 +178,31 @@ func (c *cycle) startCollection(ctx context.Context, copied *collection) {
 		if ctx.Err() != nil {
 			return
 		}
-		c.board.conclude(copied.name, err)
-		if err != nil || copied.halt() != nil {
+		if err != nil {
+			c.board.conclude(copied.name, err)
 			return
 		}
 		copied.requiresTenant.Store(collectionconfig.RequiresTenant(c.primary.config(copied.name), copied.indexes))
-		c.board.setDefined(copied.name, c.primary.at, c.notesOn(copied))
+		c.board.setDefined(copied.name, c.primary.at, c.notesOn(copied), copied.lacksKeys)
 		for _, s := range copied.all() {
-			c.startShard(ctx, s, standby)
+			// The key of a halted shard stays, with its other shards, although the primary may have given their ids to another.
+			orphaned := isKey(s.key) && !c.primary.hasShard(s.shardName, s.key)
+			if s.record().Halt == "" && !orphaned {
+				c.startShard(ctx, s, standby, copied.lacksKeys != nil)
+			}
 		}
 	})
 }
 
-// halt returns that of a shard, which stops the whole collection.
-func (c *collection) halt() error {
-	for _, s := range c.all() {
-		if err := haltOf(s.record()); err != nil {
-			return fmt.Errorf("%s: %w", s.shardName, err)
-		}
-	}
-	return nil
+// haltedKeys returns those of some keys that have a halted shard.
+func (c *collection) haltedKeys(keys []shardKey) []shardKey {
+	halted := slices.DeleteFunc(c.all(), func(s *shard) bool { return s.record().Halt == "" })
+	return slices.DeleteFunc(slices.Clone(keys), func(k shardKey) bool {
+		return !slices.ContainsFunc(halted, func(s *shard) bool { return k.has(s.id) })
+	})
 }
 
-func (c *cycle) startShard(ctx context.Context, s *shard, standby observation) {
+func (c *cycle) startShard(ctx context.Context, s *shard, standby observation, holdsAge bool) {
 	if !s.working.TryLock() {
 		return
 	}
@@ -209,6 +212,7 @@ func (c *cycle) startShard(ctx context.Context, s *shard, standby observation) {
 		defer s.working.Unlock()
 		defer cancel()
 		j := c.jobOn(s, standby)
+		j.holdsAge = holdsAge
 		err := j.run(ctx)
 		if ctx.Err() != nil {
 			err = haltOf(s.record())

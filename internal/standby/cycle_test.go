@@ -148,7 +148,7 @@ func TestACycleDestroysNothing(t *testing.T) {
 	}
 }
 
-func TestAHaltOutlastsItsCauseAndStopsTheCollection(t *testing.T) {
+func TestAHaltOutlastsItsCauseAndStopsOnlyItsShard(t *testing.T) {
 	t.Parallel()
 	play(t, "", func(s *scene) {
 		fill(s.original(), 3, 1)
@@ -157,7 +157,16 @@ func TestAHaltOutlastsItsCauseAndStopsTheCollection(t *testing.T) {
 		s.write()
 		s.restart()
 		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "less than half")
-		s.requireNone(destroys)
+		s.requireNone("shards/0/|^DELETE|" + writes)
+		assert.Len(s.t, s.to.Changes("shards/1/"+overwrites), 3)
+
+		s.closeGate()
+		require.ErrorContains(s.t, s.promote(Promotion{}), "less than half")
+		s.to.ForgetChanges()
+		require.NoError(s.t, s.Rejoin(s.patiently(), []string{"c"}, true, s.say))
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.to.Changes(overwrites), 3)
+		assert.Len(s.t, s.to.Changes("shards/0/"+overwrites), 3, "a rejoin discards only that shard")
 	})
 }
 
@@ -293,6 +302,18 @@ func TestShardKeys(t *testing.T) {
 		s.to.Away[13] = true
 		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), "wait for all peers")
 		s.requireNone("/shards")
+	})
+	play(t, "and the others go on, without a later age", func(s *scene) {
+		keyed(s.from, "a")
+		keyed(s.to, "a")
+		s.catchUp()
+		s.original().Shards = append(s.original().Shards, s.from.NewShard(2, "b"))
+		s.to.Away[13] = true
+		s.write()
+		time.Sleep(time.Minute)
+		assert.ErrorContains(s.t, s.Cycle(s.t.Context()), `the shard key "b" has no copy yet`)
+		s.requireCopied(2, 3, 4, 5)
+		assert.GreaterOrEqual(s.t, s.age(), time.Minute)
 	})
 	play(t, "a key stays as long as its records do", func(s *scene) {
 		keyed(s.to, "b")

@@ -42,3 +42,28 @@ func TestKeysGetThePrimarysIDs(t *testing.T) {
 		require.Empty(t, keySteps(copied, primary))
 	}
 }
+
+func TestWhichKeysWaitForAHaltedShard(t *testing.T) {
+	t.Parallel()
+	type keys = []shardKey
+	old, held := shardKey{"old", 1, 2}, shardKey{"held", 3, 5}
+	for name, c := range map[string]struct {
+		onPrimary     keys
+		mayCreate     bool
+		want, waiting keys
+	}{
+		"it has the same ids":  {keys{old, held}, true, keys{old, held}, nil},
+		"it is dropped":        {keys{old}, true, keys{old, held}, nil},
+		"another is dropped":   {keys{held}, true, keys{held}, nil},
+		"a later one is new":   {keys{old, held, {"new", 5, 6}}, true, keys{old, held, {"new", 5, 6}}, nil},
+		"and a peer is away":   {keys{old, held, {"new", 5, 6}}, false, keys{old, held}, keys{{"new", 5, 6}}},
+		"another has its id":   {keys{old, {"new", 4, 6}, {"next", 6, 7}}, true, keys{old, held, {"next", 6, 7}}, keys{{"new", 4, 6}}},
+		"another has a lower":  {keys{old, {"new", 2, 3}}, true, keys{old, held}, keys{{"new", 2, 3}}},
+		"it has got other ids": {keys{old, {"held", 7, 8}}, true, keys{old, held}, keys{{"held", 7, 8}}},
+	} {
+		want, waiting := reachableKeys(keys{old, held}, c.onPrimary, keys{held}, c.mayCreate)
+		require.Equal(t, c.want, want, name)
+		require.Equal(t, c.waiting, waiting, name)
+		require.NotContains(t, keySteps(keys{old, held}, want), keyStep{held, true}, name)
+	}
+}

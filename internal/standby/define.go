@@ -1,9 +1,11 @@
 package standby
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,6 +27,8 @@ type definer struct {
 	standby observation
 	// postponed is true if the points can be copied although a change has to wait.
 	postponed bool
+	// keys are the shard keys that the copy is to have for now.
+	keys []shardKey
 }
 
 // define returns the observation of the standby after its changes.
@@ -48,7 +52,7 @@ func (c *cycle) define(ctx context.Context, copied *collection) (observation, er
 			return d.standby, err
 		}
 	}
-	if !slices.Equal(keysOf(d.onStandby()), keysOf(d.onPrimary())) {
+	if !slices.Equal(keysOf(d.onStandby()), d.keys) {
 		return d.standby, errors.New("its shard keys have other ids than on the primary")
 	}
 	d.reportDropped(ctx)
@@ -90,7 +94,7 @@ func (d *definer) create(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if plan == keepCopy {
-		return false, d.copied.halt()
+		return false, nil
 	}
 	if err := mayPlaceShards(d.standby, d.Peers); err != nil {
 		return false, err
@@ -108,7 +112,15 @@ func (d *definer) create(ctx context.Context) (bool, error) {
 }
 
 func (d *definer) defineKeys(ctx context.Context) (bool, error) {
-	steps := keySteps(keysOf(d.onStandby()), keysOf(d.onPrimary()))
+	have, unplaceable := keysOf(d.onStandby()), mayPlaceShards(d.standby, d.Peers)
+	var waiting []shardKey
+	d.keys, waiting = reachableKeys(have, keysOf(d.onPrimary()), d.copied.haltedKeys(have), unplaceable == nil)
+	d.copied.lacksKeys = nil
+	if len(waiting) > 0 {
+		why := cmp.Or(unplaceable, errors.New("a halted shard is in its way"))
+		d.copied.lacksKeys = fmt.Errorf("the shard key %s has no copy yet: %w", waiting[0].key, why)
+	}
+	steps := keySteps(have, d.keys)
 	for _, step := range steps {
 		if err := holding(ctx, d.placing, func() error { return d.applyKeyStep(ctx, step) }); err != nil {
 			return false, err
@@ -120,7 +132,7 @@ func (d *definer) defineKeys(ctx context.Context) (bool, error) {
 func (d *definer) applyKeyStep(ctx context.Context, step keyStep) error {
 	leader, name, key := d.standby.Leader, d.copied.name, json.RawMessage(step.key)
 	// The server may give the same ids to other shards, for which the old records would be wrong.
-	d.copied.drop(func(s *shard) bool { return step.first <= s.id && s.id < step.end })
+	d.copied.drop(func(s *shard) bool { return step.has(s.id) })
 	d.copied.adopted = 0
 	records := object{}
 	for id := step.first; id < step.end; id++ {

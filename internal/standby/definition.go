@@ -159,13 +159,13 @@ func differing[T any](one, other map[string]T) []string {
 	return names
 }
 
-// compatible reports whether the shards of a collection still fit a copy that was defined earlier.
-func compatible(before, now details) bool {
+// compatible reports whether a shard of a collection still fits a copy that was defined earlier.
+func compatible(before, now details, id clusterapi.ShardID) bool {
 	sameCollection := collectionconfig.UUID(before.Config) == collectionconfig.UUID(now.Config)
 	sameLayout := collectionconfig.SameShape(before.Config, now.Config) && len(now.Resharding) == 0
 	sameVectors := collectionconfig.SameVectors(before.Config, now.Config)
 	keys := keysOf(now)
-	lostAKey := slices.ContainsFunc(keysOf(before), func(k shardKey) bool { return !slices.Contains(keys, k) })
+	lostItsKey := slices.ContainsFunc(keysOf(before), func(k shardKey) bool { return k.has(id) && !slices.Contains(keys, k) })
 	samePoints := sameVectors && collectionconfig.HidesUnindexed(before.Config) == collectionconfig.HidesUnindexed(now.Config)
-	return sameCollection && sameLayout && samePoints && !lostAKey
+	return sameCollection && sameLayout && samePoints && !lostItsKey
 }

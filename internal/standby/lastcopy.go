@@ -42,7 +42,11 @@ func (s source) haltIfLacks(ctx context.Context, sample []clusterapi.PointID) er
 	case now.shard(s.peer, s.name).Local.Queue.Deferred > 0:
 		return errors.New("the primary's replica lacks most points of the copy, or hides them until they are indexed")
 	}
-	return s.halt(ctx, "the primary's replica may have been replaced, and has less than half of the copy's points")
+	why := "the primary's replica may have been replaced, and has less than half of the copy's points"
+	if isKey(s.shard.key) {
+		why += ", as when its shard key " + string(s.shard.key) + " is dropped and created again"
+	}
+	return s.halt(ctx, why)
 }
 
 // sample returns random ids of the fullest replica of the copy, or none if the copy cannot be the last one.

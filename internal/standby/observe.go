@@ -3,6 +3,7 @@ package standby
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -227,6 +228,12 @@ func (o observation) lastingShards() (shards []shardName) {
 
 func (o observation) shard(peer clusterapi.PeerID, s shardName) clusterapi.ShardDetails {
 	return shardIn(o.views[peer], s)
+}
+
+// hasShard reports whether a shard exists with a key.
+func (o observation) hasShard(s shardName, key json.RawMessage) bool {
+	found := shardIn(o.collections, s)
+	return found.States != nil && string(found.Key) == string(key)
 }
 
 func shardIn(view map[string]details, s shardName) clusterapi.ShardDetails {

@@ -29,8 +29,9 @@ func (f *Follower) Rejoin(ctx context.Context, names []string, confirmed bool, s
 type rejoiner struct {
 	*Follower
 	primary observation
-	// pending are the collections that are still to be discarded.
+	// pending are the collections that are still to be discarded, and only is as in the plan.
 	pending []string
+	only    map[string][]shardName
 }
 
 func (r *rejoiner) plan(ctx context.Context, named []string, say func(string)) error {
@@ -55,7 +56,7 @@ func (r *rejoiner) plan(ctx context.Context, named []string, say func(string)) e
 	for _, line := range plan.lines {
 		say(line)
 	}
-	r.pending = plan.discard
+	r.pending, r.only = plan.discard, plan.only
 	return nil
 }
 
@@ -91,6 +92,13 @@ func (r *rejoiner) discardPending(ctx context.Context) error {
 
 // discard marks a collection as a copy without records, or deletes it if it cannot become one.
 func (r *rejoiner) discard(ctx context.Context, standby observation, name string) error {
+	if len(r.only[name]) > 0 {
+		records := object{}
+		for _, s := range r.only[name] {
+			records[marks.RecordKey(s.id)] = nil
+		}
+		return standby.storeMetadata(ctx, name, records)
+	}
 	if !canBecomeCopy(name, standby, r.primary) {
 		return standby.Leader.DeleteCollection(ctx, name)
 	}

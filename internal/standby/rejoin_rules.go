@@ -15,20 +15,27 @@ import (
 type rejoinPlan struct {
 	// discard has the collections whose points on this cluster are lost.
 	discard []string
+	// only has the halted shards of those whose other shards stay.
+	only map[string][]shardName
 	// lines tell the operator.
 	lines []string
 }
 
 // planRejoin discards the named collections. Without names, it discards those that the primary has too and that are not
-// being copied. isHalted reports the follower's status of a collection.
+// being copied. Of a copy with halted shards, it discards only those. isHalted reports the follower's status of a collection.
 func planRejoin(standby, primary observation, named []string, isHalted func(string) bool) (rejoinPlan, error) {
 	if err := mayRejoin(standby, primary, named); err != nil {
 		return rejoinPlan{}, err
 	}
-	var plan rejoinPlan
+	plan := rejoinPlan{only: map[string][]shardName{}}
 	for _, name := range slices.DeleteFunc(standby.names(), marks.IsScratch) {
 		chosen := slices.Contains(named, name)
 		if len(named) > 0 && !chosen {
+			continue
+		}
+		if shards := haltedShards(name, standby, primary); len(shards) > 0 {
+			plan.discard, plan.only[name] = append(plan.discard, name), shards
+			plan.lines = append(plan.lines, rejoinShards(shards, standby, primary)...)
 			continue
 		}
 		discard, line := rejoinCollection(name, standby, primary, chosen, isHalted)
@@ -56,6 +63,27 @@ func mayRejoin(standby, primary observation, named []string) error {
 		}
 	}
 	return nil
+}
+
+// haltedShards returns those of a copy that is still one of the primary's collection.
+func haltedShards(name string, standby, primary observation) []shardName {
+	if !primary.has(name) || conflict(standby.config(name), primary.config(name)) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(shardsOf(standby.collections[name]), func(s shardName) bool {
+		return marks.RecordOf(standby.config(name), s.id).Halt == ""
+	})
+}
+
+func rejoinShards(shards []shardName, standby, primary observation) (lines []string) {
+	for _, s := range shards {
+		fate := "DELETED; the primary does not have its shard key"
+		if primary.hasShard(s, shardIn(standby.collections, s).Key) {
+			fate = fmt.Sprintf("REPLACED by the primary's %d; writes that only this cluster has are lost", primary.pointsOf(s))
+		}
+		lines = append(lines, fmt.Sprintf("%s: about %d points are %s", s, standby.pointsOf(s), fate))
+	}
+	return lines
 }
 
 func rejoinCollection(

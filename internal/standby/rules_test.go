@@ -125,6 +125,8 @@ func TestWhetherShardsStillFitTheirCopy(t *testing.T) {
 		"hidden points":  {func(d *details) { d.Config.Child("optimizer_config")["prevent_unoptimized"] = true }, false},
 		"another vector": {func(d *details) { d.Config.Child("params")["sparse_vectors"] = map[string]any{"s": nil} }, false},
 	} {
-		assert.Equal(t, c.fits, compatible(describe(func(*details) {}), describe(c.change)), name)
+		assert.Equal(t, c.fits, compatible(describe(func(*details) {}), describe(c.change), 1), name)
 	}
+	withAnother := describe(func(d *details) { d.Shards = append(d.Shards, clusterapi.ShardDetails{ID: 2, Key: []byte("8")}) })
+	assert.True(t, compatible(withAnother, describe(func(*details) {}), 1), "another tenant's key is deleted")
 }

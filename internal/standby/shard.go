@@ -23,6 +23,8 @@ type job struct {
 	primary, standby observation
 	ends             ends
 	received         int64
+	// holdsAge is true while the copy lacks a shard key. A collection has the age of its shards, so theirs stands for that key's.
+	holdsAge bool
 }
 
 func (c *cycle) jobOn(s *shard, standby observation) *job {
@@ -161,7 +163,7 @@ func (j *job) advance(to time.Time) {
 	others := j.cycle.logs.before(j.name, to.Add(-j.cycle.WriteTimeout))
 	states := j.primary.states(j.name)
 	j.shard.change(func(r *record) {
-		if !r.Suspect {
+		if !r.Suspect && !j.holdsAge {
 			r.Writes = latest(r.Writes, to)
 		}
 		for peer, end := range others {
@@ -193,7 +195,7 @@ func (j *job) renew(ctx context.Context) (observation, error) {
 		return now, err
 	}
 	name := j.name.collection
-	if !compatible(j.primary.collections[name], now.collections[name]) {
+	if !compatible(j.primary.collections[name], now.collections[name], j.name.id) {
 		return now, errRedefined
 	}
 	return now, nil

@@ -14,7 +14,7 @@ import (
 
 // This file decides whether a shard follows a log or is copied whole, and from which replica.
 
-// haltError stops the copying of a collection until an operator acts.
+// haltError stops the copying of a collection or a shard until an operator acts.
 type haltError struct{ error }
 
 // byRejoin separates the reason of a halt from its remedy.

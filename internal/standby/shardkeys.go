@@ -1,6 +1,8 @@
 package standby
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -14,11 +16,14 @@ type shardKey struct {
 	first, end clusterapi.ShardID
 }
 
+// isKey is false without custom sharding.
+func isKey(key json.RawMessage) bool { return key != nil && string(key) != "null" }
+
 // keysOf returns the shard keys in order of their ids.
 func keysOf(c details) []shardKey {
 	var keys []shardKey
 	for _, s := range c.Shards {
-		if s.Key == nil || string(s.Key) == "null" {
+		if !isKey(s.Key) {
 			continue
 		}
 		last := len(keys) - 1
@@ -29,6 +34,26 @@ func keysOf(c details) []shardKey {
 		keys = append(keys, shardKey{string(s.Key), s.ID, s.ID + 1})
 	}
 	return keys
+}
+
+func (k shardKey) has(id clusterapi.ShardID) bool { return k.first <= id && id < k.end }
+
+// reachableKeys returns the keys that a copy is to have for now, and those of the primary that have to wait. The held keys
+// have a halted shard, so they stay, and no key can get their names, their ids or lower ones.
+func reachableKeys(have, onPrimary, held []shardKey, mayCreate bool) (want, waiting []shardKey) {
+	want = slices.Clone(held)
+	for _, k := range onPrimary {
+		blocked := slices.ContainsFunc(held, func(h shardKey) bool { return h.key == k.key || k.first < h.end })
+		switch {
+		case slices.Contains(held, k):
+		case slices.Contains(have, k), mayCreate && !blocked:
+			want = append(want, k)
+		default:
+			waiting = append(waiting, k)
+		}
+	}
+	slices.SortFunc(want, func(a, b shardKey) int { return cmp.Compare(a.first, b.first) })
+	return want, waiting
 }
 
 // keyStep creates or deletes a shard key.

@@ -245,7 +245,7 @@ func (w wholeCopier) noteReplaced(ctx context.Context, source wholeSource, targe
 			Started: w.source(source.peer).since(),
 			Copied:  time.Now().UTC(), LacksDeletes: !source.idle, Cleaned: r.Cleaned, Hidden: r.Hidden, NextID: r.NextID, NextPoint: r.NextPoint,
 		}
-		if source.idle {
+		if source.idle && !w.holdsAge {
 			next.Writes = source.at
 		}
 		if source.idle && r.LacksDeletes {
