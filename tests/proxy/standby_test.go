@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/qdrant/go-client/qdrant"
@@ -135,6 +139,51 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	for _, request := range []string{"POST 0/collections/c/points/delete", "POST 0/collections/c/shards/0/snapshot/partial/recover", "GET 0/metrics", "POST 0/v1/wal", "POST 0/changes/ids/x", "GET x/cluster", "POST ../collections/aliases"} {
 		method, path, _ := strings.Cut(request, " ")
 		assert.Equal(t, http.StatusForbidden, call(t, http.DefaultClient, method, url+"/peers/"+path, nil).StatusCode, request)
+	}
+}
+
+// countingConnections serves a handler, and counts its connections.
+func countingConnections(t *testing.T, handler http.Handler, count *atomic.Int64) (address string) {
+	t.Helper()
+	server := httptest.NewUnstartedServer(handler)
+	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			count.Add(1)
+		}
+	}
+	server.Start()
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func TestTheProxyKeepsItsConnectionsForAFollower(t *testing.T) {
+	t.Parallel()
+	const rounds = 20
+	primary := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0]
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: profile.AddressesOf(primary).REST})
+	sidecar := standby.SidecarHandler(primary.Storage(), clusterapi.New(primary.URL(), ""), nil)
+	for name, c := range map[string]struct {
+		tag     string
+		ordinal int
+		kept    bool
+	}{
+		"a pod of the values":     {"1.27.3", 2, true},
+		"one that is added later": {"1.27.3", 3, false},
+		"an older nginx":          {"1.27.2-alpine", 0, false},
+		"an unknown one":          {"stable", 0, false},
+	} {
+		var connections atomic.Int64
+		pod := profile.Pod{REST: countingConnections(t, forward, &connections), Changes: countingConnections(t, sidecar, &connections)}
+		objects := chart.Render(t, fmt.Sprintf("{proxy: {enabled: true, only: true, image: {tag: %s}}, shepherd: {enabled: true, image: {repository: shepherd}}, %s}", c.tag, asStandby))
+		proxy := startWithPods(t, t.TempDir(), objects, []*qdrantprocess.Server{primary}, pod, pod, pod, pod)
+		peer := clusterapi.New(fmt.Sprint("http://", proxy.REST, "/peers/", c.ordinal), "")
+		for range rounds {
+			_, err := peer.Cluster(t.Context())
+			require.NoError(t, err, name)
+			_, err = peer.LogEnds(t.Context(), "")
+			require.NoError(t, err, name)
+		}
+		assert.Equal(t, c.kept, connections.Load() < rounds, "%s: %d connections", name, connections.Load())
 	}
 }
 

@@ -2,15 +2,42 @@
 The part of nginx.conf through which the other region's follower reads from single peers.
 */}}
 
+{{/*
+The number of pods to which nginx keeps its connections, because a TLS handshake costs the primary more than the request.
+It needs an upstream for each, whose name it resolves again only from 1.27.3 on. Any other pod gets a connection for each request.
+*/}}
+{{- define "qdrant.proxy.pooledPeers" -}}
+{{- if include "qdrant.tagVersion" .Values.proxy.image.tag | default "0.0.0" | semverCompare ">=1.27.3 <2.0.0" }}
+{{- .Values.autoscaling.enabled | ternary .Values.autoscaling.maxReplicas (include "qdrant.replicas.first" .) | int | min 100 }}
+{{- end }}
+{{- end }}
+
 {{- define "qdrant.proxy.peers" -}}
 # What the other region's follower reads from single peers, as the address on the pod.
 include /tmp/resolver.conf;
+{{- $name := include "qdrant.fullname" . }}
+{{- $domain := include "qdrant.headless.domain" (dict "root" .) }}
+{{- $pooled := include "qdrant.proxy.pooledPeers" . | int | until }}
+{{- range $api, $port := dict "server" 6333 "sidecar" 6342 }}
+{{- range $pooled }}
+upstream peer-{{ $api }}-{{ . }} {
+    zone peers 2m;
+    server {{ $name }}-{{ . }}.{{ $domain }}:{{ $port }} resolve max_fails=0;
+    keepalive 16;
+    keepalive_timeout 4s; # a request on an idle connection to a lost node hangs
+}
+{{- end }}
+map $ordinal $peer_{{ $api }} {
+    {{- range $pooled }}
+    {{ . }} peer-{{ $api }}-{{ . }};
+    {{- end }}
+    default {{ $name }}-$ordinal.{{ $domain }}:{{ $port }};
+}
+{{- end }}
 map "$request_method $request_uri" $peer {
-    {{- $host := printf "%s-$ordinal.%s" (include "qdrant.fullname" .) (include "qdrant.headless.domain" (dict "root" .)) }}
-    {{- $pod := print $host ":6333$rest" }}
-    "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot(/partial/manifest)?)?)?)$" {{ $pod }};
-    "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" {{ $pod }};
-    "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|digests|ends\?since=\w*))$" {{ $host }}:6342$rest;
+    "~^GET /peers/(?<ordinal>\d\d?)(?<rest>/(cluster(/metadata/keys/shepherd-[\w-]+)?|aliases|telemetry\?details_level=[34]|collections/[^/?#]+(/shards/\d+/snapshot(/partial/manifest)?)?)?)$" $peer_server$rest;
+    "~^POST /peers/(?<ordinal>\d\d?)(?<rest>/collections/[^/?#]+/shards/\d+/(snapshot/partial/create|points/scroll))$" $peer_server$rest;
+    "~^(GET|POST) /peers/(?<ordinal>\d\d?)(?<rest>/changes/(ids|digests|ends\?since=\w*))$" $peer_sidecar$rest;
 }
 {{- end }}
 
@@ -22,6 +49,7 @@ location ^~ /peers/ {
     {{- if include "qdrant.proxy.spreadsRequests" . }}
     proxy_connect_timeout 5s; # no other server can answer
     {{- end }}
+    send_timeout 1h; # the follower copies points while it reads their ids
     proxy_pass {{ include "qdrant.scheme" . }}://$peer;
 }
 {{- end }}

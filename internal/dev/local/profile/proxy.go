@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -91,12 +92,15 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 	return p, nil
 }
 
-var podAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
-
 // Pod has the addresses of a server's REST API and of its sidecar's routes for a follower.
 type Pod struct{ REST, Changes string }
 
-var sidecarAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:` + wal.ChangesPort)
+// These match the names of single pods: with any ordinal, and in the upstream of one.
+var (
+	podAddress     = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
+	sidecarAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:` + wal.ChangesPort)
+	pooledAddress  = regexp.MustCompile(`q-qdrant-(\d+)\.\S+:(\d+) resolve`)
+)
 
 // WithPods returns a configuration of the proxy whose paths /peers/ORDINAL/ lead to some pods.
 func WithPods(config string, pods ...Pod) string {
@@ -105,6 +109,17 @@ func WithPods(config string, pods ...Pod) string {
 		servers += fmt.Sprintf("%d %s; ", ordinal, pod.REST)
 		sidecars += fmt.Sprintf("%d %s; ", ordinal, pod.Changes)
 	}
+	config = pooledAddress.ReplaceAllStringFunc(config, func(address string) string {
+		parts := pooledAddress.FindStringSubmatch(address)
+		switch ordinal, _ := strconv.Atoi(parts[1]); {
+		case ordinal >= len(pods):
+			return pods[0].REST + " down"
+		case parts[2] == wal.ChangesPort:
+			return pods[ordinal].Changes
+		default:
+			return pods[ordinal].REST
+		}
+	})
 	config = sidecarAddress.ReplaceAllLiteralString(podAddress.ReplaceAllLiteralString(config, "${pod_rest}"), "${pod_changes}")
 	maps := fmt.Sprintf("map $ordinal $pod_rest { %s}\nmap $ordinal $pod_changes { %s}", servers, sidecars)
 	return strings.Replace(config, "include /tmp/resolver.conf;", maps, 1)
@@ -134,6 +149,7 @@ func (p *Proxy) localize(config string, server Addresses, spread []Addresses) st
 	config = inTurn(config, "q-qdrant-searches", spread)
 	config = inTurn(config, "q-qdrant-upstream", upstream(config, server, spread))
 	config = inTurn(config, "q-qdrant-snapshots", []Addresses{server})
+	config = pooledAddress.ReplaceAllLiteralString(config, server.REST)
 	return strings.NewReplacer(
 		"listen 6333", "listen "+p.REST,
 		"listen 6334", "listen "+p.GRPC,
