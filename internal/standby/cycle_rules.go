@@ -33,11 +33,13 @@ func mayFollow(standby observation) error {
 	return nil
 }
 
+var errOwnSource = errors.New("the source has the same peers as this cluster: set standby.source to the other region")
+
 // mayPair returns an error unless one cluster can be a copy of the other.
 func mayPair(standby, primary observation, allowedVersions []string) error {
 	for id := range primary.Peers {
 		if standby.Peers[id] != nil {
-			return errors.New("the source has the same peers as this cluster: set standby.source to the other region")
+			return errOwnSource
 		}
 	}
 	if primary.phase.hasCopies() {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,12 +24,16 @@ type Lookout struct {
 	Own, Other clusterclient.Cluster
 	// File exists while nginx is to refuse writes.
 	File string
-	Log  *slog.Logger
+	// AskedFile is written whenever the other region has answered, unless it is empty. Its age tells whether this works.
+	AskedFile string
+	Log       *slog.Logger
 
 	// terms are the last ones that are known, and unrecorded is true if the cluster lacks their rival.
 	terms             marks.Terms
 	known, unrecorded bool
 	lastFailure       string
+	// distinct is true once Other has proven to be another cluster.
+	distinct bool
 }
 
 // A primary steps down within lookEvery and three times lookTimeout. It takes that long only if peers of both regions hang.
@@ -81,7 +86,7 @@ func (l *Lookout) Look(ctx context.Context) error {
 	if err == nil && (highest > l.terms.Own || l.terms.SteppedDown()) {
 		other, err = sight(ctx, l.Other)
 	}
-	l.logReach(ctx, err)
+	defer l.noteReach(ctx, own, err) // a step-down does not wait for that
 	if rival := rivalAfter(l.terms, other); rival != l.terms.Rival {
 		l.terms.Rival, l.unrecorded = rival, true
 	}
@@ -146,11 +151,38 @@ func sight(ctx context.Context, other clusterclient.Cluster) (sighting, error) {
 	return sighting{Phase(phase), term}, err
 }
 
-func (l *Lookout) logReach(ctx context.Context, err error) {
+// noteReach takes the peer of this cluster that has answered, or nil, and the error of the other region.
+func (l *Lookout) noteReach(ctx context.Context, own *clusterapi.Client, err error) {
+	if err == nil && own != nil && !l.distinct {
+		err = l.checkDistinct(ctx, own)
+		l.distinct = err == nil
+	}
+	if err == nil && l.AskedFile != "" {
+		err = os.WriteFile(l.AskedFile, []byte(time.Now().UTC().Format(time.RFC3339)), 0o600)
+	}
 	if message(err) != l.lastFailure && err != nil && ctx.Err() == nil {
 		l.Log.WarnContext(ctx, "this primary cannot tell whether the other region was promoted: "+err.Error(), logfield.Error(err))
 	}
 	l.lastFailure = message(err)
+}
+
+// checkDistinct finds a source that was copied from the other region's values. It answers, and is never promoted.
+func (l *Lookout) checkDistinct(ctx context.Context, own *clusterapi.Client) error {
+	others, err := quickly(l.Other).Peers(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	here, err := own.Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	there, err := others.First().Cluster(ctx)
+	if err == nil && slices.ContainsFunc(here.Peers, func(p clusterapi.Peer) bool { return p.ID == there.PeerID }) {
+		return errOwnSource
+	}
+	return err
 }
 
 func (l *Lookout) setFile(ctx context.Context) error {

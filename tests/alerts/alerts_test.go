@@ -36,6 +36,7 @@ func TestEachAlertFires(t *testing.T) {
 	maps.Copy(faults, objectiveFaults)
 	faults["a-faulty-standby"] = fault{happen: faultyStandby}
 	faults["a-replaced-primary"] = fault{happen: replacedPrimary}
+	faults["a-primary-without-the-other-region"] = fault{happen: primaryWithoutOtherRegion}
 	p := startPrometheus(t, monitor)
 
 	var mu sync.Mutex

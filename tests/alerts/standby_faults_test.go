@@ -3,12 +3,14 @@
 package alerts
 
 import (
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -55,4 +57,23 @@ func replacedPrimary(t *testing.T, r *release) {
 		require.NoError(t, err)
 		eventually(t, "a look at the other region", lookout.Look)
 	}, "ShepherdPrimarySteppedDown")
+}
+
+func primaryWithoutOtherRegion(t *testing.T, r *release) {
+	own, other := r.cluster(t, 1), qdrantprocess.Start(t, 1, qdrantprocess.Options{Binary: r.server}).Servers[0]
+	link, directory := proxyOf(t, other), t.TempDir()
+	lookout := standby.Lookout{
+		Own: sidecartest.Cluster(t, "", own.Servers...), Other: standby.ThroughProxy(link.URL, link.Client()),
+		File: directory + "/stop", AskedFile: directory + "/asked", Log: slog.New(slog.DiscardHandler),
+	}
+	var looking sync.WaitGroup
+	looking.Go(func() { _ = lookout.Run(t.Context()) })
+	t.Cleanup(looking.Wait)
+	page := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "Active connections: 1 \nserver accepts handled requests\n 1 1 1 \nReading: 0 Writing: 1 Waiting: 0 \n")
+	}))
+	t.Cleanup(page.Close)
+	r.daemon(t, "", "shepherd_standby_reaches_other_region == 1", "proxy-metrics",
+		"--listen="+qdrantprocess.FreeAddress(t), "--status="+page.URL, "--asked-file="+lookout.AskedFile)
+	r.fires(t, link.Close, "ShepherdPrimaryCannotStepDown")
 }

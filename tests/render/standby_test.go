@@ -43,6 +43,24 @@ func TestTheObjectiveFollowsTheInterval(t *testing.T) {
 	}
 }
 
+func TestThePrimarysMetricsShowWhetherItAsksTheOtherRegion(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string][]string{
+		"{role: primary}":               {"shepherd-watch-term", "shepherd-proxy-metrics"},
+		"{role: primary, source: null}": {"shepherd-proxy-metrics"},
+		"{role: standby}":               nil,
+	} {
+		var sharing []string
+		for _, c := range chart.Render(t, "standby: "+values, chart.Scenario("values-standby.yaml")).Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers {
+			mounts := slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == "tmp" && m.MountPath == "/shared" })
+			if mounts && slices.Contains(c.Env, corev1.EnvVar{Name: "SHEPHERD_ASKED_FILE", Value: "/shared/other-region-asked"}) {
+				sharing = append(sharing, c.Name)
+			}
+		}
+		assert.Equal(t, want, sharing, values)
+	}
+}
+
 func TestOnlyAPrimaryWithASourceAsksTheOtherRegion(t *testing.T) {
 	t.Parallel()
 	for values, asks := range map[string]bool{"{role: primary}": true, "{role: primary, source: null}": false, "{role: standby}": false} {

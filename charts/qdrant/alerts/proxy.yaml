@@ -103,3 +103,16 @@ groups:
           runbook: >-
             Renew the certificate in the Secret that proxy.tls.existingSecret names. The proxy notices it by itself.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantProxyCertificateExpires.md
+
+      - alert: ShepherdPrimaryCannotStepDown
+        expr: min by (namespace, job) (shepherd_standby_reaches_other_region{job="shepherd"}) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: This primary cannot ask the other region
+          description: >-
+            A pod of its proxy would go on passing writes after a promotion of the other region.
+          runbook: >-
+            The log of the container shepherd-watch-term has the cause. Without that container, set standby.source.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPrimaryCannotStepDown.md

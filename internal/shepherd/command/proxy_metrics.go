@@ -22,6 +22,7 @@ func (o *proxyMetricsOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.Listen, "listen", "127.0.0.1:"+ports.ProxyLog, "UDP address to which nginx sends its access log")
 	f.StringVar(&o.config.Status, "status", "http://127.0.0.1:8080/status", "URL of the nginx stub_status page")
 	f.StringVar(&o.config.Certificate, "certificate", "", "file with the certificate that nginx serves")
+	f.StringVar(&o.config.AskedFile, "asked-file", "", "on a primary: file that watch-term writes whenever the other region has answered")
 }
 
 func (o *proxyMetricsOptions) run(ctx context.Context, s *session, _ []string) error {

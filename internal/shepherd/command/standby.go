@@ -167,11 +167,15 @@ func (o *awaitPromotionOptions) run(ctx context.Context, s *session, _ []string)
 	})
 }
 
-type watchTermOptions struct{ lookoutFlags }
+type watchTermOptions struct {
+	lookoutFlags
+	askedFile string
+}
 
 func (o *watchTermOptions) addFlags(f *flags) {
 	f.include(&o.lookoutFlags)
 	f.Require("source")
+	f.StringVar(&o.askedFile, "asked-file", "", "file to write whenever the other region has answered, for proxy-metrics")
 }
 
 func (o *watchTermOptions) run(ctx context.Context, s *session, _ []string) error {
@@ -179,5 +183,6 @@ func (o *watchTermOptions) run(ctx context.Context, s *session, _ []string) erro
 	if err != nil {
 		return err
 	}
+	lookout.AskedFile = o.askedFile
 	return untilStopped(ctx, lookout.Run(ctx))
 }

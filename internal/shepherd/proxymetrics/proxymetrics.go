@@ -25,8 +25,10 @@ type Options struct {
 	Status string
 	// Certificate is the file with the certificate that nginx serves, or "".
 	Certificate string
-	Registerer  prometheus.Registerer
-	Log         *slog.Logger
+	// AskedFile is that of standby.Lookout on a primary, and otherwise "".
+	AskedFile  string
+	Registerer prometheus.Registerer
+	Log        *slog.Logger
 }
 
 // receiveBuffer holds the lines of about a tenth of a second at 50,000 requests per second.
@@ -56,7 +58,11 @@ func Run(ctx context.Context, options Options) error {
 	for _, kind := range kinds {
 		refusals.WithLabelValues(kind)
 	}
-	for _, c := range []prometheus.Collector{requests, duration, refusals, newState(options)} {
+	collectors := []prometheus.Collector{requests, duration, refusals, newState(options)}
+	if options.AskedFile != "" {
+		collectors = append(collectors, reachOf(options.AskedFile))
+	}
+	for _, c := range collectors {
 		if err := options.Registerer.Register(c); err != nil {
 			return err
 		}

@@ -585,6 +585,10 @@ var alertCases = map[string]struct {
 	},
 	"QdrantOverloaded":         {fires: []string{refusals(10, 10)}, silent: []string{refusals(10, 0), refusals(0, 0)}},
 	"QdrantProxyLimitsReached": {fires: []string{refusals(10, 0)}, silent: []string{refusals(1, 0), refusals(10, 10)}},
+	"ShepherdPrimaryCannotStepDown": {
+		fires:  []string{proxy("shepherd_standby_reaches_other_region", "", "1x20 0x69")},
+		silent: []string{proxy("shepherd_standby_reaches_other_region", "", "1x20 0x3 1x65")},
+	},
 	"QdrantProxyCertificateExpires": {
 		fires:  []string{proxy("shepherd_proxy_certificate_expiry_timestamp_seconds", "", "86400x90")},
 		silent: []string{proxy("shepherd_proxy_certificate_expiry_timestamp_seconds", "", "864000x90")},

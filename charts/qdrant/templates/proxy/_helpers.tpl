@@ -199,6 +199,7 @@ access_log syslog:server=127.0.0.1:6339,nohostname,tag={{ .api }} measures;
 The sidecar with the metrics of the proxy. As a native sidecar, it still counts the last requests of a pod that ends.
 */}}
 {{- define "qdrant.proxy.metricsContainer" -}}
+{{- $primary := eq (toString .Values.standby.role) "primary" -}}
 - name: shepherd-proxy-metrics
   image: {{ include "qdrant.shepherd.image" . | quote }}
   imagePullPolicy: {{ .Values.shepherd.image.pullPolicy }}
@@ -209,6 +210,9 @@ The sidecar with the metrics of the proxy. As a native sidecar, it still counts 
     - {name: SHEPHERD_LOG_LEVEL, value: {{ .Values.shepherd.logLevel | quote }}}
     {{- if include "qdrant.proxy.tls.secretName" . }}
     - {name: SHEPHERD_CERTIFICATE, value: /tls/tls.crt}
+    {{- end }}
+    {{- if $primary }}
+    {{- include "qdrant.standby.askedEnv" . | nindent 4 }}
     {{- end }}
   ports:
     - {name: shepherd, containerPort: 6338, protocol: TCP}
@@ -221,9 +225,14 @@ The sidecar with the metrics of the proxy. As a native sidecar, it still counts 
     {{- include "qdrant.resources" .Values.shepherd.resources | nindent 4 }}
   securityContext:
     {{- toYaml .Values.securityContext | nindent 4 }}
-  {{- if include "qdrant.proxy.tls.secretName" . }}
+  {{- if or $primary (include "qdrant.proxy.tls.secretName" .) }}
   volumeMounts:
+    {{- if include "qdrant.proxy.tls.secretName" . }}
     - {name: tls, mountPath: /tls, readOnly: true}
+    {{- end }}
+    {{- if $primary }}
+    - {name: tmp, mountPath: /shared, readOnly: true}
+    {{- end }}
   {{- end }}
 {{- end }}
 

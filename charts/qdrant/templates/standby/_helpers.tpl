@@ -75,6 +75,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if and (eq (toString .Values.standby.role) "primary") .Values.standby.source }}true{{ end }}
 {{- end }}
 
+{{/* The file by which watch-term tells the proxy's metrics that the other region answers. */}}
+{{- define "qdrant.standby.askedEnv" -}}
+- {name: SHEPHERD_ASKED_FILE, value: /shared/other-region-asked}
+{{- end }}
+
 {{/*
 The containers that keep the proxy of a primary from passing writes: the first while the cluster has copies, and both after the
 other region was promoted. nginx does not mount their API key.
@@ -94,6 +99,9 @@ other region was promoted. nginx does not mount their API key.
     {{- include "qdrant.shepherd.env" $ | nindent 4 }}
     {{- if $stepsDown }}
     {{- include "qdrant.standby.sourceEnv" $ | nindent 4 }}
+    {{- end }}
+    {{- if eq . "watch-term" }}
+    {{- include "qdrant.standby.askedEnv" $ | nindent 4 }}
     {{- end }}
   resources:
     {{- include "qdrant.resources" $.Values.shepherd.resources | nindent 4 }}
