@@ -48,7 +48,7 @@ func (j Job) fillPatiently(ctx context.Context, p Plan, s catalog.Shard, at repl
 		case timesDamaged > 1, errors.Is(err, store.ErrNotFound):
 			// Damage counts only the second time, because the network may have caused the first.
 			return clusterclient.Refuse("%s: %w (restore another backup)", at, err)
-		case errors.Is(err, store.ErrDenied), errors.Is(err, archive.ErrIdentity):
+		case errors.Is(err, store.ErrDenied), errors.Is(err, store.ErrArchived), errors.Is(err, archive.ErrIdentity):
 			return clusterclient.Refusal(err)
 		case ctx.Err() == nil:
 			j.Log.Warn("restoring "+at.String()+": "+err.Error(), logfield.ShardOf(at.collection, at.shard), logfield.Error(err))

@@ -71,7 +71,9 @@ type Target struct {
 	As string
 	// mark is what an earlier run of the same restore has left, or the mark to begin with.
 	mark mark
-	// damage names an object of it that is missing.
+	// Archived has the keys of the objects that the restore needs, and that cannot be read at once.
+	Archived []string
+	// damage names an object of it that is missing or archived.
 	damage error
 }
 

@@ -62,16 +62,31 @@ func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions, to de
 	if err != nil && !o.AcceptDifferences {
 		return p, err
 	}
-	sizes, err := j.Catalog.WithIncremental(b.Incremental).Sizes(ctx, b.ID)
+	listed, err := j.Catalog.WithIncremental(b.Incremental).Listed(ctx, b.ID)
 	if err != nil {
 		return p, err
 	}
 	for i, t := range p.Collections {
-		p.Collections[i].damage = j.Catalog.CheckObjects(sizes, t.Collection)
+		if err := j.checkObjects(ctx, listed, &p.Collections[i]); err != nil {
+			return p, err
+		}
 		j.Progress.Shards.Add(int64(len(t.Shards)))
 		j.Progress.Done.Add(int64(t.Done()))
 	}
 	return p, nil
+}
+
+// checkObjects notes in a target which of its objects cannot be read.
+func (j Job) checkObjects(ctx context.Context, listed catalog.Pool, t *Target) (err error) {
+	if t.damage = j.Catalog.CheckObjects(listed.Sizes, t.Collection); t.damage != nil {
+		return nil
+	}
+	t.Archived, err = j.Catalog.FindArchived(ctx, listed, t.pending())
+	if len(t.Archived) > 0 {
+		t.damage = fmt.Errorf("collection %s needs %d archived objects, which a dry run lists, such as %s%s: %w",
+			t.Name, len(t.Archived), j.Catalog.Store, t.Archived[0], store.ErrArchived)
+	}
+	return err
 }
 
 func (j Job) destination(ctx context.Context) (d destination, err error) {
@@ -152,7 +167,7 @@ func (j Job) giveUp(ctx context.Context, t Target, cause error) (goOn bool, expl
 	if err := j.discard(ctx, t.As); err != nil {
 		return false, fmt.Errorf("restoring collection %s: %w; it is not complete, so delete it with --abort (%w)", t.As, cause, err)
 	}
-	storeFails := ofStore(cause) && !errors.Is(cause, store.ErrNotFound)
+	storeFails := ofStore(cause) && !errors.Is(cause, store.ErrNotFound) && !errors.Is(cause, store.ErrArchived)
 	return !storeFails, fmt.Errorf("restoring collection %s: %w; nothing of it is left: "+
 		"repeat the restore when the cause is gone, or take %s from an earlier --backup", t.As, cause, t.Name)
 }

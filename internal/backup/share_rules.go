@@ -61,6 +61,8 @@ func (b base) objection(o catalog.Object, lasting time.Duration) string {
 		return "--full shares nothing"
 	case !b.Has(o):
 		return "the store has lost its segments"
+	case !b.IsReady(o):
+		return "the store has archived its segments, or may have"
 	case !written.After(b.LastFailure()):
 		// A verification ends at the first damage, so it says nothing about the other objects.
 		return "a verification has failed since its segments were stored"

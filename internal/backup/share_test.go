@@ -14,6 +14,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/retention"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/segments"
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -36,6 +37,11 @@ func TestWhichSegmentsAreShared(t *testing.T) {
 	failedAgo := func(age time.Duration) func(*catalog.Base, *Sharing) {
 		return func(b *catalog.Base, _ *Sharing) { b.Damaged["another"] = time.Now().Add(-age) }
 	}
+	withAccess := func(access store.Access) func(*catalog.Base, *Sharing) {
+		return func(b *catalog.Base, _ *Sharing) {
+			b.Access = map[string]store.Access{b.Snapshots[0].Shared[0].Key: access}
+		}
+	}
 	// The segment was stored six and a half days ago.
 	for name, c := range map[string]struct {
 		change   func(*catalog.Base, *Sharing)
@@ -49,6 +55,8 @@ func TestWhichSegmentsAreShared(t *testing.T) {
 		"an old one":            {func(_ *catalog.Base, s *Sharing) { s.FullEvery = 6 * day }, "", "--full-every"},
 		"old before a log ends": {func(_ *catalog.Base, s *Sharing) { s.WAL = &wal.Client{} }, "", "--full-every"},
 		"a lost one":            {func(b *catalog.Base, _ *Sharing) { clear(b.Sizes) }, "", "has lost"},
+		"an archived one":       {withAccess(store.Archived), "", "has archived"},
+		"one that is back":      {withAccess(store.Uncertain), "", "has archived"},
 		"of another size":       {func(b *catalog.Base, _ *Sharing) { b.Snapshots[0].Shared[0].Stored++ }, "", "has lost"},
 		"for other recipients":  {func(*catalog.Base, *Sharing) {}, "other", "none of its segments"},
 		"no base":               {func(b *catalog.Base, _ *Sharing) { *b = catalog.Base{} }, "", "no earlier"},

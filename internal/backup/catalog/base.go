@@ -2,8 +2,11 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
 // Base is the backup whose objects a new one may use too. Its ID is empty if there is none.
@@ -54,7 +57,7 @@ func (c Catalog) newestBase(ctx context.Context, run ID, among map[ID]Run) (Base
 		}
 		m, u, err := c.readWithUses(ctx, id)
 		switch {
-		case Lost(err):
+		case Lost(err), errors.Is(err, store.ErrArchived):
 			return base, nil
 		case err != nil:
 			return Base{}, err

@@ -27,6 +27,7 @@ import (
 	"io"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -78,21 +79,24 @@ func (c Catalog) Read(ctx context.Context, to io.Writer, o Object, identities ar
 	return err
 }
 
-// Sizes returns the size of each object that a backup may use, by its key.
-func (c Catalog) Sizes(ctx context.Context, id ID) (map[string]int64, error) {
+// Listed returns the objects that a backup may use, without their damage.
+func (c Catalog) Listed(ctx context.Context, id ID) (Pool, error) {
 	if c.Incremental {
-		return c.sizesIn(ctx, c.folder(data))
+		return c.listedIn(ctx, c.folder(data))
 	}
-	return c.sizesIn(ctx, c.under(data, id))
+	return c.listedIn(ctx, c.under(data, id))
 }
 
-func (c Catalog) sizesIn(ctx context.Context, folder string) (map[string]int64, error) {
+func (c Catalog) listedIn(ctx context.Context, folder string) (Pool, error) {
 	objects, err := c.Store.List(ctx, folder)
-	sizes := map[string]int64{}
+	p := Pool{Sizes: map[string]int64{}, Access: map[string]store.Access{}}
 	for _, object := range objects {
-		sizes[object.Key] = object.Size
+		p.Sizes[object.Key] = object.Size
+		if object.Access != store.Ready {
+			p.Access[object.Key] = object.Access
+		}
 	}
-	return sizes, err
+	return p, err
 }
 
 func total(sizes map[string]int64) (bytes int64) {
@@ -125,7 +129,7 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 	if err != nil {
 		return nil, err
 	}
-	sizes, err := c.Sizes(ctx, id)
+	listed, err := c.Listed(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +143,8 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 		name := strings.TrimSuffix(path.Base(note.Key), ".json")
 		trusted := c.Keys.open(text, &s) == nil
 		ofThisShard := strings.HasPrefix(s.Object.Key, c.under(data, id)+name)
-		if trusted && ofThisShard && s.missing(sizes) == "" {
+		usable := s.missing(listed.Sizes) == "" && len(slices.DeleteFunc(s.Objects(), listed.IsReady)) == 0
+		if trusted && ofThisShard && usable {
 			snapshots[name] = s
 		}
 	}
@@ -149,11 +154,12 @@ func (c Catalog) Progress(ctx context.Context, id ID) (map[string]Snapshot, erro
 // Commit completes a backup whose shards are all in the store.
 func (c Catalog) Commit(ctx context.Context, contents Contents, format archive.Format) error {
 	id := contents.Summary.ID
-	sizes, err := c.Sizes(ctx, id)
+	listed, err := c.Listed(ctx, id)
 	if err != nil {
 		return err
 	}
-	if err := c.CheckObjects(sizes, contents.Collections...); err != nil {
+	sizes := listed.Sizes
+	if err := errors.Join(c.CheckObjects(sizes, contents.Collections...), c.checkUnarchived(listed, contents)); err != nil {
 		return err
 	}
 	object, err := c.Write(ctx, id, "contents", ".json", format, func(to io.Writer) error { return json.NewEncoder(to).Encode(contents) })

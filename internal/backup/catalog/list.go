@@ -26,6 +26,8 @@ type Backup struct {
 	Missing bool `json:"objectsMissing,omitempty"`
 	// Damaged is the key of a shared object at which the verification of any backup has failed.
 	Damaged string `json:"damagedObject,omitempty"`
+	// Archived are the objects that the store lists as such. That is no Problem.
+	Archived ArchivedObjects `json:"archivedObjects,omitzero"`
 	// Verification is the latest one, or nil.
 	Verification *Verification `json:"verification,omitempty"`
 	// Fingerprinted is true if any verification has passed, Accepted if a person has accepted a shrink.
@@ -115,7 +117,7 @@ func byStart(a, b Backup) int { return cmp.Or(a.Started.Compare(b.Started), cmp.
 // lister is one listing of the backups of one format.
 type lister struct {
 	Catalog
-	// Only incremental backups need the fields below.
+	// Only incremental backups need thorough.
 	thorough bool
 	runs     func() (map[ID]Run, error)
 }
@@ -172,33 +174,47 @@ func (c Catalog) lastKeys(ctx context.Context, folder string) (map[ID]string, er
 // read completes a backup of which the listings have told. verification is the key of the latest one, or "".
 func (c *lister) read(ctx context.Context, b *Backup, verification string) error {
 	text, err := c.Store.Get(ctx, c.file(manifests, b.ID), maxSmall)
-	if c.Incremental && errors.Is(err, store.ErrDenied) {
-		return c.noteDenied(b)
-	}
-	if err != nil {
+	switch {
+	case c.Incremental && errors.Is(err, store.ErrDenied):
+		// A cluster whose policies cover only v1/ can share a prefix with one that takes incremental backups.
+		return c.noteUnread(b, c.namePolicy(store.ErrDenied))
+	case errors.Is(err, store.ErrArchived):
+		b.Archived.add(c.file(manifests, b.ID))
+		return c.noteUnread(b, store.ErrArchived)
+	case err != nil:
 		return err
 	}
 	b.Manifest, b.Invalid = c.Keys.openManifest(b.ID, text)
 	if verification != "" {
-		text, err = c.Store.Get(ctx, verification, maxSmall)
-		if err != nil {
+		if b.Verification, err = c.readVerification(ctx, verification); err != nil {
 			return err
 		}
-		b.Verification = parseVerification(verification, text)
 	}
 	if b.Invalid != "" || c.Incremental {
 		return nil
 	}
-	sizes, err := c.Sizes(ctx, b.ID)
-	b.Missing = b.lacksObjects(sizes)
+	listed, err := c.Listed(ctx, b.ID)
+	b.Missing = b.lacksObjects(listed.Sizes)
+	for key, access := range listed.Access {
+		if access == store.Archived {
+			b.Archived.add(key)
+		}
+	}
 	return err
 }
 
-// noteDenied lets a cluster whose policies cover only v1/ share a prefix with one that takes incremental backups.
-func (c *lister) noteDenied(b *Backup) error {
+func (c *lister) readVerification(ctx context.Context, key string) (*Verification, error) {
+	text, err := c.Store.Get(ctx, key, maxSmall)
+	if errors.Is(err, store.ErrArchived) {
+		return &Verification{Problem: "the result of its verification is archived: " + key, Inconclusive: true}, nil
+	}
+	return parseVerification(key, text), err
+}
+
+func (c *lister) noteUnread(b *Backup, why error) error {
 	runs, err := c.runs()
 	b.Cluster = runs[b.ID].Cluster
-	b.Invalid = "its manifest cannot be read: " + c.namePolicy(store.ErrDenied).Error()
+	b.Invalid = "its manifest cannot be read: " + why.Error()
 	return err
 }
 

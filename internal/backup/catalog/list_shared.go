@@ -2,8 +2,11 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
 // sharedCheck finds the incremental backups that use a lost or damaged object. A backup uses only its own objects and
@@ -11,9 +14,9 @@ import (
 type sharedCheck struct {
 	*lister
 	objects Pool
-	// lists has the sizes of the lists of objects.
-	lists map[string]int64
-	// owned are the bytes that each run has in the store, without those of damaged objects.
+	// lists has the lists of objects.
+	lists Pool
+	// owned are the bytes that each run has in the store, without those of damaged and archived objects.
 	owned  map[ID]int64
 	listed map[ID]bool
 	// unlisted are the other runs that have objects, in order: expired backups, and unfinished ones.
@@ -55,11 +58,11 @@ func (c *lister) newSharedCheck(ctx context.Context, list Backups) (_ *sharedChe
 	if check.objects, err = c.pool(ctx); err != nil {
 		return nil, err
 	}
-	if check.lists, err = c.sizesIn(ctx, c.folder(uses)); err != nil {
+	if check.lists, err = c.listedIn(ctx, c.folder(uses)); err != nil {
 		return nil, c.namePolicy(err)
 	}
 	for key, size := range check.objects.Sizes {
-		if check.objects.Damaged[key].IsZero() {
+		if check.objects.Damaged[key].IsZero() && check.objects.Access[key] != store.Archived {
 			check.owned[Owner(key)] += size
 		}
 	}
@@ -87,13 +90,14 @@ func (c *sharedCheck) seemsIntact(previous, b Backup) bool {
 	runBetween := next < len(c.unlisted) && c.unlisted[next] < b.ID
 	// A backup that has passed since an object was found damaged says nothing about the others that use it.
 	acquitted := previous.Verification != nil && len(c.objects.Damaged) > 0
-	if previous.ID == "" || previous.Problem() != "" || runBetween || acquitted {
+	sound := previous.ID != "" && previous.Problem() == "" && previous.Archived.Count == 0
+	if !sound || runBetween || acquitted {
 		return false
 	}
 	// A prune deletes the objects of its failed attempts. Without shards, it has only its contents.
 	owned := c.owned[b.ID]
 	complete := owned == b.Added()+b.Contents.Stored || owned == b.Listed || b.Shards == 0
-	return complete && c.objects.Has(b.Contents) && c.lists[b.Uses.Key] == b.Uses.Stored
+	return complete && c.objects.Has(b.Contents) && c.lists.Has(b.Uses) && c.lists.IsReady(b.Uses)
 }
 
 func (c *sharedCheck) readObjects(ctx context.Context, b *Backup) error {
@@ -105,11 +109,16 @@ func (c *sharedCheck) readObjects(ctx context.Context, b *Backup) error {
 			b.counted += c.countedElsewhere(b.ID, o)
 		}
 	})
-	if Lost(err) {
+	switch {
+	case Lost(err):
 		b.Missing = true
-		return nil
+	case errors.Is(err, store.ErrArchived):
+		// Its other objects are unknown then.
+		b.Archived.add(b.Uses.Key)
+	default:
+		return c.namePolicy(err)
 	}
-	return c.namePolicy(err)
+	return nil
 }
 
 // countedElsewhere returns the size of an object if its owner counts it, or an earlier backup has.

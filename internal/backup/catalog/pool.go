@@ -5,12 +5,16 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
 // Pool is the state of the objects that incremental backups share.
 type Pool struct {
 	// Sizes has all objects by their keys.
 	Sizes map[string]int64
+	// Access has those that are not Ready.
+	Access map[string]store.Access
 	// Damaged has the last time at which a verification has failed at an object.
 	Damaged map[string]time.Time
 }
@@ -32,12 +36,12 @@ func (p Pool) LastFailure() (last time.Time) {
 }
 
 func (c Catalog) pool(ctx context.Context) (Pool, error) {
-	sizes, err := c.sizesIn(ctx, c.folder(data))
+	p, err := c.listedIn(ctx, c.folder(data))
 	if err != nil {
 		return Pool{}, err
 	}
 	reports, err := c.Store.List(ctx, c.folder(damaged))
-	p := Pool{Sizes: sizes, Damaged: map[string]time.Time{}}
+	p.Damaged = map[string]time.Time{}
 	for _, report := range reports {
 		if key, at := c.parseDamage(report.Key); at.After(p.Damaged[key]) {
 			p.Damaged[key] = at
@@ -88,7 +92,7 @@ func (c Catalog) parseDamage(record string) (key string, at time.Time) {
 	return c.folder(data) + rest, at
 }
 
-// judge notes in a backup whether one of its objects is missing, or was found damaged since the backup last passed.
+// judge notes in a backup whether one of its objects is missing or archived, or was found damaged since the backup last passed.
 func (p Pool) judge(b *Backup, objects []Object) {
 	var passed time.Time
 	if b.Verification != nil && b.Verification.Problem == "" {
@@ -97,6 +101,9 @@ func (p Pool) judge(b *Backup, objects []Object) {
 	for _, o := range objects {
 		if !p.Has(o) {
 			b.Missing = true
+		}
+		if p.Access[o.Key] == store.Archived {
+			b.Archived.add(o.Key)
 		}
 		if p.Damaged[o.Key].After(passed) {
 			b.Damaged = o.Key

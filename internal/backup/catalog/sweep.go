@@ -76,7 +76,7 @@ func (c Catalog) needs(ctx context.Context) (needs, error) {
 	for _, id := range finished {
 		m, u, err := c.readWithUses(ctx, id)
 		switch {
-		case Lost(err), errors.Is(err, store.ErrDenied):
+		case Lost(err), errors.Is(err, store.ErrDenied), errors.Is(err, store.ErrArchived):
 			n.addUnreadable(id, runs[id].Pin)
 		case err != nil:
 			return needs{}, err

@@ -53,6 +53,8 @@ func (*azure) lasting(err error) error {
 		return nil
 	case answer.code == bloberror.BlobNotFound:
 		return ErrNotFound
+	case answer.code == bloberror.BlobArchived, answer.code == bloberror.BlobBeingRehydrated:
+		return ErrArchived
 	case answer.code == bloberror.ContainerNotFound:
 		return fmt.Errorf("%w (create the container, or correct --bucket or backup.store.bucket)", err)
 	case slices.Contains(immutableCodes, answer.code):

@@ -45,8 +45,13 @@ func objectOfBlob(item *container.BlobItem, now time.Time) Object {
 	properties := orZero(item.Properties)
 	id := orZero(item.VersionID)
 	retained := orZero(properties.ImmutabilityPolicyExpiresOn).After(now)
+	access := Ready
+	if orZero(properties.AccessTier) == container.AccessTierArchive { // also while it is rehydrated
+		access = Archived
+	}
 	return Object{
 		Key:      orZero(item.Name),
+		Access:   access,
 		Size:     orZero(properties.ContentLength),
 		checksum: base64.StdEncoding.EncodeToString(properties.ContentMD5),
 		version:  version{id: id, current: id == "" || orZero(item.IsCurrentVersion), locked: retained || orZero(properties.LegalHold)},

@@ -49,7 +49,7 @@ func (s *s3) attempt(ctx context.Context, call func(context.Context) error) erro
 }
 
 func (s *s3) list(ctx context.Context, prefix string, kind listing) ([]Object, error) {
-	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: kind != oneLevel, WithVersions: kind == allVersions}
+	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: kind != oneLevel, WithVersions: kind == allVersions, WithRestoreStatus: kind == liveObjects}
 	var objects []Object
 	for info := range s.client.Load().ListObjectsIter(ctx, s.config.Bucket, options) {
 		if info.Err != nil && options.WithVersions && lacksVersions(info.Err) {
@@ -58,7 +58,8 @@ func (s *s3) list(ctx context.Context, prefix string, kind listing) ([]Object, e
 		if info.Err != nil {
 			return nil, info.Err
 		}
-		objects = append(objects, Object{Key: info.Key, Size: info.Size, version: version{id: info.VersionID}})
+		access := accessInS3(info, s.config.Endpoint, time.Now())
+		objects = append(objects, Object{Key: info.Key, Size: info.Size, Access: access, version: version{id: info.VersionID}})
 	}
 	return objects, ctx.Err() // the iterator ends silently with its context
 }

@@ -39,6 +39,8 @@ func (*s3) lasting(err error) error {
 		return nil
 	case answer.Code == "NoSuchKey":
 		return ErrNotFound
+	case answer.Code == "InvalidObjectState":
+		return ErrArchived
 	case answer.Code == "RequestTimeTooSkewed":
 		return fmt.Errorf("%w (set the clock of this machine)", err)
 	case slices.Contains(lockCodes, answer.Code), strings.Contains(message, "worm protected"), strings.Contains(message, "protected by object lock"):

@@ -171,6 +171,7 @@ func (s *Store) lasting(err error) error {
 type Object struct {
 	Key     string
 	Size    int64
+	Access  Access
 	version version
 	// checksum is the MD5 in base64, where the store lists it.
 	checksum string

@@ -146,6 +146,9 @@ func (l backupList) Text() string {
 			verified = "inconclusive"
 			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, b.Verification.Problem))
 		}
+		if note := b.Archived.Note(); note != "" {
+			fmt.Fprintf(&problems, "%s: %s\n", b.ID, strings.Map(visible, note))
+		}
 		if b.Failed > 0 {
 			fmt.Fprintf(&problems, "%s: it is partial, and lacks %d collections\n", b.ID, b.Failed)
 		}

@@ -146,6 +146,9 @@ func planText(p backup.Plan) string {
 	}
 	_ = table.Flush()
 	for _, t := range p.Collections {
+		for _, key := range t.Archived {
+			fmt.Fprintln(&text, "archived: "+strings.Map(visible, key))
+		}
 		for _, s := range t.Shards {
 			if s.Suspect != "" {
 				fmt.Fprintln(&text, strings.Map(visible, fmt.Sprintf("shard %s/%d may hold deleted points: %s", t.Name, s.ID, s.Suspect)))

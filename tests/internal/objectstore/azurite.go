@@ -37,6 +37,8 @@ type Azurite struct {
 	Config store.Config
 	// Key and Identity are the variables of a pod with the account key, and of one with a workload identity.
 	Key, Identity map[string]string
+
+	client *http.Client
 }
 
 // StartAzurite runs both on loopback ports until the test ends. It skips the test without the program.
@@ -67,12 +69,26 @@ func StartAzurite(t testing.TB) Azurite {
 		Config: store.Config{
 			Provider: store.Azure, Account: azureAccount, Endpoint: endpoint, Bucket: Bucket, CA: Certificate(entra), Credentials: Variables(keyEnv),
 		},
-		Key: keyEnv,
+		client: entra.Client(),
+		Key:    keyEnv,
 		Identity: map[string]string{
 			"AZURE_AUTHORITY_HOST": entra.URL, "AZURE_TENANT_ID": "tenant", "AZURE_CLIENT_ID": azureClient,
 			"AZURE_FEDERATED_TOKEN_FILE": filepath.Join(directory, "token"),
 		},
 	}
+}
+
+// SetTier moves a blob to an access tier, as a lifecycle rule or a rehydration does.
+func (a Azurite) SetTier(t testing.TB, key, tier string) {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, a.Config.Endpoint+"/"+Bucket+"/"+key+"?comp=tier", nil)
+	require.NoError(t, err)
+	request.Header.Set("Authorization", "Bearer "+azureToken(t))
+	request.Header.Set("x-ms-access-tier", tier)
+	response, err := a.client.Do(request)
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	require.Less(t, response.StatusCode, http.StatusMultipleChoices)
 }
 
 func runAzurite(t testing.TB, directory, key string) (endpoint string) {

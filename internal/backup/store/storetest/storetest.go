@@ -32,6 +32,9 @@ type Bucket struct {
 	Uploads []string
 	// Denied is a regular expression. A request whose method, a space and unescaped URL match it is refused.
 	Denied string
+	// Classes has the storage class of some objects. Those in GLACIER cannot be read, unless they are Restored.
+	Classes  map[string]string
+	Restored map[string]bool
 	// Skew is how far the clock of the store is behind.
 	Skew time.Duration
 	// Lock is how long from now the retention of every object lasts; 0 means none. It is only reported, and prevents no delete.
@@ -45,7 +48,7 @@ type Bucket struct {
 // New returns an empty bucket on a loopback port.
 func New(t testing.TB) *Bucket {
 	t.Helper()
-	b := &Bucket{Objects: map[string][]byte{}}
+	b := &Bucket{Objects: map[string][]byte{}, Classes: map[string]string{}, Restored: map[string]bool{}}
 	server := httptest.NewServer(b)
 	t.Cleanup(server.Close)
 	keys := map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
@@ -95,6 +98,8 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, "NoSuchKey")
 	case query.Has("retention"):
 		b.retention(w)
+	case b.Classes[key] == "GLACIER" && !b.Restored[key]:
+		refuse(w, http.StatusForbidden, "InvalidObjectState")
 	default:
 		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(b.Objects[key]))
 	}
@@ -135,7 +140,7 @@ func (b *Bucket) list(w io.Writer, query url.Values) {
 		case folders && nested:
 			return "<CommonPrefixes><Prefix>" + prefix + folder + "/</Prefix></CommonPrefixes>"
 		default:
-			return fmt.Sprintf("<%s><Key>%s</Key><Size>%d</Size></%[1]s>", element, key, len(b.Objects[key]))
+			return fmt.Sprintf("<%s><Key>%s</Key><Size>%d</Size><StorageClass>%s</StorageClass></%[1]s>", element, key, len(b.Objects[key]), b.Classes[key])
 		}
 	})
 }
