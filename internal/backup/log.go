@@ -186,7 +186,7 @@ func (t *taker) storeWithLog(ctx context.Context, task task, from candidate, sna
 func (t *taker) beginLog(ctx context.Context, task task, from candidate, snapshot catalog.Snapshot) (catalog.Snapshot, error) {
 	bounded, cancel := context.WithTimeout(ctx, clusterclient.ChangeTimeout)
 	defer cancel()
-	if err := features.Log.RequireProof(bounded, from.peer, from.server.Version); err != nil {
+	if err := t.requireProof(bounded, features.Log, from.peer, from.server.Version); err != nil {
 		return snapshot, err
 	}
 	past, err := t.readTail(ctx, task, from.peer, nil, nil)

@@ -50,7 +50,7 @@ func (t *taker) readOffer(ctx context.Context, task task, peer *clusterapi.Clien
 	if err != nil {
 		return offer{}, err
 	}
-	if err := features.Incremental.RequireProof(ctx, peer, server.Version); err != nil {
+	if err := t.requireProof(ctx, features.Incremental, peer, server.Version); err != nil {
 		return offer{}, err
 	}
 	manifest, err := peer.Manifest(ctx, task.source.Name, task.shard)

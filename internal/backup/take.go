@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/features"
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
@@ -36,6 +37,8 @@ type TakeOptions struct {
 	Exclude Patterns
 	// TakeOver are other clusters whose unfinished backups count as those of this one.
 	TakeOver []string
+	// Check is for an untested server without cluster mode.
+	Check FeatureCheck
 	// Sharing applies if the catalog is incremental.
 	Sharing
 }
@@ -68,6 +71,8 @@ type taker struct {
 	// base is what an incremental backup can take from the one before.
 	base   base
 	queues queueReports
+	// checked is the result of Check, or nil if the cluster has the results.
+	checked *features.Report
 
 	mu          sync.Mutex
 	snapshots   map[string]catalog.Snapshot // by name
@@ -115,6 +120,9 @@ func (t *taker) take(ctx context.Context) error {
 		return err
 	}
 	if err := t.pin(ctx, runs, first); err != nil {
+		return err
+	}
+	if err := t.checkSingleServer(ctx, server); err != nil {
 		return err
 	}
 	return t.copyAndCommit(ctx, first, server)

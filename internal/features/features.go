@@ -76,7 +76,12 @@ func (f Feature) RequireProof(ctx context.Context, peer *clusterapi.Client, vers
 		return err
 	}
 	if report.For(version).Of(f).Result == Unknown {
-		return fmt.Errorf("the feature %s is not tested with Qdrant %s: run shepherd check --features", f.Name, version)
+		// Without its flags, the check leaves the kinds of backups out.
+		flags := "--incremental"
+		if f.Is(Log) {
+			flags += " --incremental-log"
+		}
+		return fmt.Errorf("the feature %s is not tested with Qdrant %s: run shepherd check --features %s", f.Name, version, flags)
 	}
 	return report.Err(f)
 }

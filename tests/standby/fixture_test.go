@@ -55,12 +55,19 @@ type region struct {
 
 func startRegion(t testing.TB, n int, env ...string) *region {
 	t.Helper()
-	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Env: append([]string{"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1"}, env...)})
-	r := &region{Cluster: c, URL: c.Servers[0].URL(), api: clusterapi.New(c.Servers[0].URL(), "")}
-	r.direct = sidecartest.Start(t, "", c.Servers...)
+	r := startRegionOf(t, "", n, env...)
 	if version := must(r.api.Version(t.Context()))(t); serverversion.Parse(version).Compare(serverversion.Parse(serverversion.Newest)) < 0 {
 		t.Skipf("SKIP: a standby needs Qdrant %s or later, not %s; set QDRANT_BIN", serverversion.Newest, version)
 	}
+	return r
+}
+
+// startRegionOf takes the path of the server, or "" for QDRANT_BIN.
+func startRegionOf(t testing.TB, binary string, n int, env ...string) *region {
+	t.Helper()
+	c := qdrantprocess.Start(t, n, qdrantprocess.Options{Binary: binary, Env: append([]string{"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB=1"}, env...)})
+	r := &region{Cluster: c, URL: c.Servers[0].URL(), api: clusterapi.New(c.Servers[0].URL(), "")}
+	r.direct = sidecartest.Start(t, "", c.Servers...)
 	return r
 }
 

@@ -12,6 +12,8 @@ import (
 // Base is the backup whose objects a new one may use too. Its ID is empty if there is none.
 type Base struct {
 	ID ID
+	// Server is the version of Qdrant.
+	Server string
 	Uses
 	Pool
 }
@@ -63,7 +65,7 @@ func (c Catalog) newestBase(ctx context.Context, run ID, among map[ID]Run) (Base
 			return Base{}, err
 		case m.Started.After(newest.Started):
 			newest = m
-			base = Base{ID: id, Uses: u}
+			base = Base{ID: id, Server: m.Server, Uses: u}
 		}
 	}
 	return base, nil

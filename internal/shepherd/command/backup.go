@@ -16,6 +16,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/featurecheck"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/job"
 )
 
@@ -74,7 +75,7 @@ func (o *backupOptions) backUp(ctx context.Context, s *session, progress *backup
 	if len(o.publicKeys) > 0 && o.signingKeyFile == "" {
 		copier.Log.Warn("the backup gets no signature, so a restore with these --public-keys refuses it: set --signing-key-file")
 	}
-	o.take.TakeOver = o.takeOver
+	o.take.TakeOver, o.take.Check = o.takeOver, featurecheck.Run
 	sum, err := copier.Take(ctx, o.take)
 	switch {
 	case errors.Is(err, backup.ErrEmpty):

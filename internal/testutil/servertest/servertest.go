@@ -4,6 +4,8 @@ package servertest
 import (
 	"os"
 	"testing"
+
+	"github.com/qdrant-shepherd/shepherd/internal/serverversion"
 )
 
 // RequireBinary returns the path of the Qdrant server, and skips the test if there is none.
@@ -12,6 +14,17 @@ func RequireBinary(t testing.TB) string {
 	binary := os.Getenv("QDRANT_BIN")
 	if binary == "" {
 		t.Skip("SKIP: QDRANT_BIN is not set; set it to the path of a Qdrant server binary; `make qdrant-binary` copies one out of the image")
+	}
+	return binary
+}
+
+// RequirePrevious returns the path of a server of the minor version before that of QDRANT_BIN, and skips the test if there is none.
+func RequirePrevious(t testing.TB) string {
+	t.Helper()
+	binary := os.Getenv("QDRANT_PREVIOUS_BIN")
+	if binary == "" {
+		t.Skip("SKIP: QDRANT_PREVIOUS_BIN is not set; set it to the path of a server of Qdrant " + serverversion.Previous +
+			"; `make qdrant-binary` copies one out of the image that E2E_QDRANT_IMAGE names")
 	}
 	return binary
 }
