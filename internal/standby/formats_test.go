@@ -26,7 +26,8 @@ func fixture[T any](t *testing.T, name string) (value T) {
 func TestStoredMarksOpen(t *testing.T) {
 	t.Parallel()
 	for name, promoted := range map[string]string{
-		"copy-v1.json": `{"optimizer_config": {"max_optimization_threads": 2}, "metadata": {"owner": "search"}}`,
+		"copy-v1.json":          `{"optimizer_config": {"max_optimization_threads": 2}, "metadata": {"owner": "search"}}`,
+		"copy-v2-compared.json": `{"optimizer_config": {"max_optimization_threads": 2}, "metadata": {"owner": "search"}}`,
 		"copy-v2.json": `{"optimizer_config": {"max_optimization_threads": 2}, "metadata": {"owner": "search"},
 			"strict_mode_config": {"enabled": true, "upsert_max_batchsize": 100}}`,
 	} {

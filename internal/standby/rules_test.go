@@ -37,6 +37,10 @@ func TestTheStepForAShard(t *testing.T) {
 		"turbo4 has changed":      {func(f *shardFacts) { f.followable = false }, whole},
 		"turbo4 is idle":          {func(f *shardFacts) { f.followable, f.ends[1] = false, at(5) }, step{unchanged, 1}},
 		"turbo4 is idle on other": {func(f *shardFacts) { away(f); f.followable, f.ends[2] = false, at(3) }, step{unchanged, 2}},
+		"turbo4 is repaired":      {func(f *shardFacts) { f.followable, f.ends[2] = false, at(3) }, whole},
+		"turbo4 is dropped":       {func(f *shardFacts) { away(f); delete(f.states, 1); f.followable, f.ends[2] = false, at(3) }, whole},
+		"turbo4 is promoted":      {func(f *shardFacts) { away(f); f.followable, f.final, f.ends[2] = false, true, at(3) }, whole},
+		"turbo4 is uncompared":    {func(f *shardFacts) { f.followable, f.record.Uncompared, f.ends[1] = false, true, at(5) }, whole},
 		"turbo4 lacks deletes":    {func(f *shardFacts) { f.followable, f.record.LacksDeletes = false, true }, step{cleans, 1}},
 	} {
 		facts := shardFacts{

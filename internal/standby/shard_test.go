@@ -67,6 +67,23 @@ func TestAShardFollowsItsLog(t *testing.T) {
 		s.catchUp()
 		s.requireCopied(1, 2, 3)
 	})
+	play(t, "a log that loses the entries after the position is cut", func(s *scene) {
+		s.write()
+		s.to.Fail("points/delete", 0)
+		require.ErrorContains(s.t, s.Cycle(s.t.Context()), unavailable)
+		s.to.Before = nil
+		fill(s.original(), 7, 1, 2, 3, 4)
+		s.catchUp()
+		s.requireCopied(1, 2, 3, 4)
+	})
+	play(t, "an index that is listed after its commit", func(s *scene) {
+		s.lookTwice()
+		s.original().Indexes = object{"late": "bool"}
+		fill(s.original(), 8, 1, 2, 3, 4)
+		time.Sleep(observationLife)
+		require.NoError(s.t, s.Cycle(s.t.Context()))
+		assert.Len(s.t, s.to.Changes("^PUT .*/index .*late"), 1)
+	})
 	play(t, "a new follower goes on from the record", func(s *scene) {
 		s.write()
 		s.restart()

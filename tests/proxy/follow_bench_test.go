@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -21,6 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
+	"github.com/qdrant-shepherd/shepherd/internal/standby"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
@@ -224,14 +226,16 @@ func (r region) awaitIdle(b *testing.B) {
 	})
 }
 
-// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost of the
-// earlier one depends on the segments, so it gets the collection as it was built.
-func BenchmarkFollow(b *testing.B) {
-	p, ctx := startPrimary(b, 3), b.Context()
-	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
+// load creates the collection, and waits for its graphs.
+func (p *primaryRegion) load(b *testing.B) *application {
+	b.Helper()
+	ctx := b.Context()
 	a := &application{b: b, primary: p, data: wordvectors.Clustered(*followPoints, followDimensions)}
-	require.NoError(b, p.peers[0].CreateCollection(ctx, "docs", clusterapi.Object{"vectors": clusterapi.Object{"size": followDimensions, "distance": "Cosine"}}))
-	require.NoError(b, p.AwaitActive(ctx, "docs", 3))
+	require.NoError(b, p.peers[0].CreateCollection(ctx, "docs", clusterapi.Object{
+		"vectors":            clusterapi.Object{"size": followDimensions, "distance": "Cosine"},
+		"replication_factor": len(p.Servers), "write_consistency_factor": len(p.Servers)/2 + 1,
+	}))
+	require.NoError(b, p.AwaitActive(ctx, "docs", len(p.Servers)))
 	ids := make([]int, *followPoints)
 	for id := range ids {
 		ids[id] = id
@@ -243,6 +247,15 @@ func BenchmarkFollow(b *testing.B) {
 	built, err := p.peers[0].Collection(ctx, "docs")
 	require.NoError(b, err)
 	require.Greater(b, built.IndexedVectors, *followPoints*3/4)
+	return a
+}
+
+// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost of the
+// earlier one depends on the segments, so it gets the collection as it was built.
+func BenchmarkFollow(b *testing.B) {
+	p := startPrimary(b, 3)
+	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
+	a := p.load(b)
 
 	report := func(name string, points int, w window) {
 		fmt.Printf("%s, %.0f changes a second: lag %.1f s, at most %.1f; %.1f bytes for each changed one; CPU of the primary %.1f %%, of the standby %.1f %%; p95 %.1f ms\n",
@@ -277,6 +290,47 @@ func BenchmarkFollow(b *testing.B) {
 	b.ReportMetric(ours.bytesPerByte/earlier.bytesPerByte, "bytes-ratio")
 	b.ReportMetric(ours.primaryCPU/earlier.primaryCPU, "cpu-ratio")
 	b.ReportMetric(ours.p95/earlier.p95, "p95-ratio")
+}
+
+// BenchmarkCostOfFollowing measures the primary's CPU at 20 changes and ten searches a second, five times without a follower and with
+// one. The target for the median of their ratios is 1.1.
+func BenchmarkCostOfFollowing(b *testing.B) {
+	p, shepherd := startPrimary(b, 3), buildShepherd(b, "")
+	a, to := p.load(b), p.startRegion(b, 3)
+	var ratios []float64
+	for range 5 {
+		alone := a.measure(region{}, *followFor/4, a.change)
+		f := p.follow(b, shepherd, to)
+		f.awaitCopy()
+		to.awaitIdle(b)
+		followed := a.measure(to, *followFor/4, a.change)
+		f.end()
+		fmt.Printf("CPU of the primary: %.1f %% alone, %.1f %% with the follower\n", alone.primaryCPU, followed.primaryCPU)
+		ratios = append(ratios, followed.primaryCPU/alone.primaryCPU)
+	}
+	slices.Sort(ratios)
+	b.ReportMetric(stat.Percentile(ratios, 50), "cpu-ratio")
+}
+
+// BenchmarkComparison restarts the primary's only server, after which the follower compares all points with it.
+func BenchmarkComparison(b *testing.B) {
+	p, ctx := startPrimary(b, 1), b.Context()
+	p.load(b)
+	f := p.follow(b, buildShepherd(b, ""), p.startRegion(b, 1))
+	f.awaitCopy()
+	require.NoError(b, errors.Join(p.Servers[0].Stop(), p.Servers[0].Start(ctx), p.AwaitReady(ctx)))
+	began, bytes, cpu := time.Now(), p.bytes.Load(), cpuOf(b, p.allPIDs())
+	f.awaitCopy()
+	atLength(b, "the comparison", func(ctx context.Context) error {
+		status, err := standby.Request{Command: "status"}.Send(ctx, f.control, io.Discard)
+		if err == nil && strings.Contains(status.Text(), "may lack a repair") {
+			return errors.New(status.Text())
+		}
+		return err
+	})
+	b.ReportMetric(time.Since(began).Seconds(), "s")
+	b.ReportMetric(cpuOf(b, p.allPIDs())-cpu, "primary-cpu-s")
+	b.ReportMetric(float64(p.bytes.Load()-bytes)/float64(*followPoints), "bytes/point")
 }
 
 // BenchmarkIdleStandby follows 100 collections of three shards on one server, to which nobody writes.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -23,7 +24,6 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
@@ -72,7 +72,7 @@ func startPrimary(t testing.TB, servers int) *primaryRegion {
 	for _, server := range p.Servers {
 		pod := profile.Pod{REST: profile.AddressesOf(server).REST, Changes: qdrantprocess.FreeAddress(t)}
 		command := exec.CommandContext(context.WithoutCancel(t.Context()), os.Args[0], "-test.run=^TestServeAsASidecar$", "-test.timeout=0")
-		command.Env = []string{"SIDECAR=" + strings.Join([]string{pod.Changes, server.Storage(), p.directory}, ",")}
+		command.Env = []string{"SIDECAR=" + strings.Join([]string{pod.Changes, server.Storage(), p.directory, server.URL(), p.trust.ServerName}, ",")}
 		p.sidecars, pods = append(p.sidecars, run(t, command).Process.Pid), append(pods, pod)
 	}
 	p.proxy = startWithPods(t, p.directory, objects, p.Servers, pods...)
@@ -101,10 +101,16 @@ func (p *primaryRegion) startRegion(t testing.TB, servers int) region {
 // TestServeAsASidecar is the process of a sidecar, so that its CPU can be told from that of the load.
 func TestServeAsASidecar(t *testing.T) {
 	settings := strings.Split(os.Getenv("SIDECAR"), ",")
-	if len(settings) != 3 {
+	if len(settings) != 5 {
 		return
 	}
-	server := http.Server{Addr: settings[0], Handler: wal.ChangesHandler(settings[1], func() []string { return []string{profile.APIKey} }), ReadHeaderTimeout: time.Minute}
+	authority, err := os.ReadFile(settings[2] + "/ca.crt")
+	require.NoError(t, err)
+	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: settings[4], MinVersion: tls.VersionTLS12}
+	require.True(t, trust.RootCAs.AppendCertsFromPEM(authority))
+	own := clusterapi.NewWithHTTP(settings[3], profile.APIKey, &http.Client{Transport: &http.Transport{TLSClientConfig: trust}})
+	handler := standby.SidecarHandler(settings[1], own, func() []string { return []string{profile.APIKey} })
+	server := http.Server{Addr: settings[0], Handler: handler, ReadHeaderTimeout: time.Minute}
 	require.NoError(t, server.ListenAndServeTLS(settings[2]+"/tls.crt", settings[2]+"/tls.key"))
 }
 
