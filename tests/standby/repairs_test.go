@@ -155,7 +155,6 @@ func TestASwitchRightAfterARepair(t *testing.T) {
 		}
 		return d.from.direct.RoundTrip(r)
 	})
-	d.forget()
 	repaired := time.Now()
 	assert.ErrorContains(t, d.cycleUntil(func() bool { return pages.Load() >= 2 || d.collection("c").Writes.After(repaired) }), "the link is down")
 	assert.True(t, d.collection("c").Writes.Before(repaired), "the age waits for the comparison")
@@ -188,11 +187,15 @@ func TestAStaleSourceTakesNoWriteFromTheStandby(t *testing.T) {
 	slowtest.Skip(t)
 	d := startDiffering(t, 3, 0, 1000, "float32", false)
 	stale, right := d.holders[0], d.holders[1]
-	// The follower prefers the stale replica, which is away for the first copy.
-	stale.Kill()
-	d.ripen(t)
-	d.from.restart(t)
-	require.NoError(t, d.from.AwaitActive(t.Context(), "c", 3))
+	// The follower prefers the stale replica, so its sidecar is down for the first copy.
+	end := d.from.intercept("/changes/ends", func(peer int, r *http.Request) (*http.Response, error) {
+		if d.from.Servers[peer] == stale {
+			return nil, errors.New("it is down")
+		}
+		return d.from.direct.RoundTrip(r)
+	})
+	require.NoError(t, d.Cycle(t.Context()))
+	end()
 	d.ripen(t)
 	d.restart(right)
 	require.NoError(t, equal(t.Context(), "c", 0, []*qdrantprocess.Server{d.to.Servers[0], right}))
