@@ -201,6 +201,17 @@ func comparedWhole(primary observation, report Report) map[shardName]bool {
 	return whole
 }
 
+// comparedByIDs returns the other shards, if they have several replicas.
+func comparedByIDs(primary observation, report Report) (names []string) {
+	whole := comparedWhole(primary, report)
+	for _, s := range primary.lastingShards() {
+		if !whole[s] && len(primary.active(s)) > 1 {
+			names = append(names, s.argument())
+		}
+	}
+	return names
+}
+
 // awayObjections names the Active replicas of a shard that cannot be compared.
 func awayObjections(primary observation, s shardName) []objection {
 	var objections []objection

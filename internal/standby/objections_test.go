@@ -195,6 +195,9 @@ func TestOfWhichShardsTheContentsAreCompared(t *testing.T) {
 	primary := observation{collections: view, views: map[clusterapi.PeerID]map[string]details{1: view, 2: view}}
 	want := map[shardName]bool{{"c", 0}: true, {"c", 2}: true, {"c", 4}: true}
 	assert.Equal(t, want, comparedWhole(primary, Report{Differing: []string{"c/4"}}))
+	promised := Promotion{}.promised(comparedByIDs(primary, Report{Differing: []string{"c/4"}}))
+	assert.Contains(t, promised, "c/1, c/3 were compared only by their ids")
+	assert.NotContains(t, promised, "all of them")
 }
 
 func TestWhichDeclarationsAreCompared(t *testing.T) {

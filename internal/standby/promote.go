@@ -34,6 +34,8 @@ type promoter struct {
 	// closedSince is when the primary was first seen to refuse writes, and compared is true once the replicas were compared since.
 	closedSince time.Time
 	compared    bool
+	// byIDs are the shards whose replicas on the primary may still differ in payloads or vectors.
+	byIDs []string
 	// primaryTerm is the term that the primary has now, if it answers.
 	primaryTerm uint64
 }
@@ -55,7 +57,7 @@ func (p *promoter) promote(ctx context.Context) error {
 		if err := retry(ctx, "the last writes", p.say, p.catchUp); err != nil {
 			return fmt.Errorf("nothing is promoted: %w", err)
 		}
-		p.say("The primary refuses writes, and the standby has " + p.promised() + ".")
+		p.say("The primary refuses writes, and the standby has " + p.promised(p.byIDs) + ".")
 	} else if p.raisesTerm(standby.phase) {
 		p.warnOfLivePrimary(ctx)
 	}
@@ -117,7 +119,7 @@ func (p *promoter) catchUp(ctx context.Context) error {
 		return err
 	}
 	// The comparison may have taken so long that somebody has cancelled the switch.
-	p.compared = true
+	p.compared, p.byIDs = true, comparedByIDs(last.primary, p.pair.report)
 	return p.catchUp(ctx)
 }
 

@@ -44,10 +44,14 @@ func (p Promotion) raisesTerm(phase Phase) bool {
 	return !p.Rehearse && (p.Force || phase == Following)
 }
 
-// promised says which of the primary's writes the standby has after the last cycle.
-func (p Promotion) promised() string {
-	if p.AllowDifferingReplicas {
+// promised says which of the primary's writes the standby has after the last cycle. Of some shards, only the ids of the
+// primary's replicas were compared.
+func (p Promotion) promised(byIDs []string) string {
+	switch {
+	case p.AllowDifferingReplicas:
 		return "those of one replica of each shard"
+	case len(byIDs) > 0:
+		return "all that its sources there have. The replicas of " + someOf(byIDs) + " were compared only by their ids"
 	}
 	return "all of them"
 }
