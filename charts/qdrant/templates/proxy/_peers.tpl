@@ -3,12 +3,13 @@ The part of nginx.conf through which the other region's follower reads from sing
 */}}
 
 {{/*
-The number of pods to which nginx keeps its connections, because a TLS handshake costs the primary more than the request.
-It needs an upstream for each, whose name it resolves again only from 1.27.3 on. Any other pod gets a connection for each request.
+The number of pods to which nginx keeps its connections, because a TLS handshake costs more than the request. Each needs
+an upstream, whose name nginx resolves again only from 1.27.3 on. It does that all the time, and DNS caches that a name
+is missing. So a pod that an autoscaler may add gets a connection for each request, which is little beside its load.
 */}}
 {{- define "qdrant.proxy.pooledPeers" -}}
 {{- if include "qdrant.tagVersion" .Values.proxy.image.tag | default "0.0.0" | semverCompare ">=1.27.3 <2.0.0" }}
-{{- .Values.autoscaling.enabled | ternary .Values.autoscaling.maxReplicas (include "qdrant.replicas.first" .) | int | min 100 }}
+{{- include "qdrant.peers" . | int | min 100 }}
 {{- end }}
 {{- end }}
 
