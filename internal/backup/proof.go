@@ -13,13 +13,14 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
-// This file finds out whether incremental backups work with an untested server. A cluster keeps the result of the check in its
-// metadata. A server without cluster mode has none, so its backups check it themselves.
+// This file finds out whether incremental backups work with an untested server. A cluster keeps the result of the check
+// in its metadata. A server without cluster mode has none, so its backups check it themselves.
 
 // FeatureCheck tries some features on scratch collections.
 type FeatureCheck func(context.Context, clusterclient.Peers, []features.Feature) (features.Report, error)
 
-// checkSingleServer does nothing in a cluster. What it cannot find out stays unknown, so that the shards are copied whole.
+// checkSingleServer does nothing in a cluster. What it cannot find out stays unknown, so that the shards are copied
+// whole.
 func (t *taker) checkSingleServer(ctx context.Context, version string) error {
 	needed := []features.Feature{features.Incremental}
 	if t.WAL != nil {

@@ -16,8 +16,8 @@ import (
 // A page of digests stands for several reads, because its request crosses the link between two regions.
 const digestedBytes, mostDigests = 8 * pageBytes, 2 * mostPage
 
-// Digests returns a page of the digests of a replica's points, and about how many bytes it has read for them. Points with equal
-// digests are the same. SamePoint has to judge the others, because it tolerates the last bit of a number.
+// Digests returns a page of the digests of a replica's points, and about how many bytes it has read for them. Points
+// with equal digests are the same. SamePoint has to judge the others, because it tolerates the last bit of a number.
 func Digests(ctx context.Context, replica Reader, r clusterapi.DigestRange) (page clusterapi.DigestPage, bytes int, _ error) {
 	c := &comparison{Collection: r.Collection, ID: r.Shard, Replicas: []Reader{replica}, limit: 1, most: mostPage}
 	for page.Next = r.Offset; ; {
@@ -45,7 +45,8 @@ func digest(point *clusterapi.Point) uint64 {
 	return binary.BigEndian.Uint64(hash.Sum(nil))
 }
 
-// inOrder sorts the members of all objects, whose order differs between replicas. It leaves the numbers as they are written.
+// inOrder sorts the members of all objects, whose order differs between replicas. It leaves the numbers as they are
+// written.
 func inOrder(text json.RawMessage) []byte {
 	if !slices.Contains(text, '{') {
 		return text

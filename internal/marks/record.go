@@ -30,7 +30,8 @@ type Record struct {
 	Peer clusterapi.PeerID                            `json:"peer,omitempty"`
 	// Within is how many ids of the entry at the position of Peer are copied. An update by a filter can name millions.
 	Within uint64 `json:"within,omitempty"`
-	// Started is when the server of Peer had started. Seen is the latest end of its WAL, up to which the copy may have writes.
+	// Started is when the server of Peer had started. Seen is the latest end of its WAL, up to which the copy may have
+	// writes.
 	Started time.Time              `json:"started,omitzero"`
 	Seen    clusterapi.LogPosition `json:"seen,omitzero"`
 

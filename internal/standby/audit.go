@@ -158,8 +158,8 @@ func allSame(versions []*clusterapi.Point) bool {
 	return !slices.ContainsFunc(versions, func(other *clusterapi.Point) bool { return !compare.SamePoint(versions[0], other) })
 }
 
-// mend copies points again that differ without a reason, and has all others compared. If they are most, or the shard cannot
-// follow a log, the next cycle copies it whole, unless the primary has lost them.
+// mend copies points again that differ without a reason, and has all others compared. If they are most, or the shard
+// cannot follow a log, the next cycle copies it whole, unless the primary has lost them.
 func (a auditor) mend(ctx context.Context, differing []clusterapi.PointID, most bool) error {
 	a.cycle.Log.ErrorContext(ctx, a.name.String()+" differs from the primary, and is copied again", "points", len(differing), "example", differing[0].String(), a.name.field())
 	if !most && a.followable() {

@@ -10,13 +10,13 @@ import (
 
 // This file decides when a copy has to be compared with its source, and how far that has come.
 //
-// A log names only what is written to its replica. It does not say in which points that replica has differed from another one
-// all along, nor what a restart has lost or replayed. So a copy is known to equal only the replica from which it was copied whole
-// or with which it was compared, and only until that one restarts. Whatever makes differing replicas equal either reaches the
-// log of that replica, or takes the follower to another one.
+// A log names only what is written to its replica. It does not say in which points that replica has differed from
+// another one all along, nor what a restart has lost or replayed. So a copy is known to equal only the replica from
+// which it was copied whole or with which it was compared, and only until that one restarts. Whatever makes differing
+// replicas equal either reaches the log of that replica, or takes the follower to another one.
 
-// sourceSince returns the time since which only the entries of its log have changed a replica. It is zero for a red one,
-// whose server repeats the writes that have failed without another entry.
+// sourceSince returns the time since which only the entries of its log have changed a replica. It is zero for a red
+// one, whose server repeats the writes that have failed without another entry.
 func sourceSince(started time.Time, status string) time.Time {
 	if status == "red" {
 		return time.Time{}
@@ -41,9 +41,9 @@ func changeSource(r *record, peer peerID, since time.Time, states map[peerID]clu
 
 // pass is what only this process knows of a comparison.
 //
-// A page is disputed if the copy differs from its source, but equals another Active replica. Nobody knows yet which is right, so
-// the copy stays, and so does the place in the record. The pass goes on to the end, and then returns to that page until the
-// replicas are equal.
+// A page is disputed if the copy differs from its source, but equals another Active replica. Nobody knows yet which is
+// right, so the copy stays, and so does the place in the record. The pass goes on to the end, and then returns to that
+// page until the replicas are equal.
 type pass struct {
 	disputed bool
 	// ahead is where it reads on after a disputed page, and passed is true once it has reached the end in that way.

@@ -1,11 +1,9 @@
 package standby
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -115,11 +113,7 @@ func (d *definer) defineKeys(ctx context.Context) (bool, error) {
 	have, unplaceable := keysOf(d.onStandby()), mayPlaceShards(d.standby, d.Peers)
 	var waiting []shardKey
 	d.keys, waiting = reachableKeys(have, keysOf(d.onPrimary()), d.copied.haltedKeys(have), unplaceable == nil)
-	d.copied.lacksKeys = nil
-	if len(waiting) > 0 {
-		why := cmp.Or(unplaceable, errors.New("a halted shard is in its way"))
-		d.copied.lacksKeys = fmt.Errorf("the shard key %s has no copy yet: %w", waiting[0].key, why)
-	}
+	d.copied.lacksKeys = whyKeysWait(waiting, unplaceable)
 	steps := keySteps(have, d.keys)
 	for _, step := range steps {
 		if err := holding(ctx, d.placing, func() error { return d.applyKeyStep(ctx, step) }); err != nil {
@@ -162,8 +156,8 @@ func (d *definer) defineHarmless(ctx context.Context) (bool, error) {
 	return true, d.standby.Leader.UpdateCollection(ctx, d.copied.name, update)
 }
 
-// primaryIndexes asks only after a change of the primary's consensus or of the collection's replicas. A description lists an
-// index when a replica has built it, which can be long after the consensus has agreed on it.
+// primaryIndexes asks only after a change of the primary's consensus or of the collection's replicas. A description
+// lists an index when a replica has built it, which can be long after the consensus has agreed on it.
 func (d *definer) primaryIndexes(ctx context.Context) (object, error) {
 	state := d.primary.stateOf(d.copied.name)
 	if d.copied.indexesOf == state && !d.final {

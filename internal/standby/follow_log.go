@@ -79,8 +79,8 @@ func (l logFollower) run(ctx context.Context) error {
 	return nil
 }
 
-// begin makes the replica the source of the copy. The standby has to know that before it gets any of its points, or the next
-// follower would take the copy for that of the former source.
+// begin makes the replica the source of the copy. The standby has to know that before it gets any of its points, or the
+// next follower would take the copy for that of the former source.
 func (l logFollower) begin(ctx context.Context, end position) error {
 	if since := l.since(); !hasSource(l.shard.record(), l.peer, since) {
 		l.cycle.Log.InfoContext(ctx, l.name.String()+" follows the replica on the primary's peer "+l.peer.String()+", and is compared with it", l.name.field())
@@ -97,8 +97,8 @@ func (l logFollower) begin(ctx context.Context, end position) error {
 	return l.see(ctx, end)
 }
 
-// see notes a later end of the log, if that still has the one before. A read shows the writes after the position too, and the
-// recovery from an earlier snapshot can take just those back.
+// see notes a later end of the log, if that still has the one before. A read shows the writes after the position too,
+// and the recovery from an earlier snapshot can take just those back.
 func (l logFollower) see(ctx context.Context, end position) error {
 	r := l.shard.record()
 	if r.Seen == end {
@@ -208,8 +208,8 @@ func (l logFollower) copyDoubted(ctx context.Context, end position) error {
 	return nil
 }
 
-// copyRange copies the points of the entries up to an index, and calls a function after each page. A proxy ends a stream that
-// is read slowly, so it asks for the rest as long as each answer brings it further.
+// copyRange copies the points of the entries up to an index, and calls a function after each page. A proxy ends a
+// stream that is read slowly, so it asks for the rest as long as each answer brings it further.
 func (l logFollower) copyRange(ctx context.Context, from cursor, until uint64, note func(cursor)) error {
 	for {
 		var failed error

@@ -1,7 +1,7 @@
 // Package standby keeps a second cluster as a copy of a primary, and promotes it. It copies each shard once, and then the
 // points that the write-ahead log of one replica names. It never replays that log, because a write that fails applies
-// another part on each replica. When it changes to another replica, it compares all points with that one. It only reads the
-// primary, and all its durable state is in the metadata of the standby.
+// another part on each replica. When it changes to another replica, it compares all points with that one. It only reads
+// the primary, and all its durable state is in the metadata of the standby.
 // docs/reference/standby.md has the guarantees and the formats.
 //
 // The decisions are pure functions, in the files whose names end in _rules, and in definition.go and shardkeys.go. The other

@@ -112,7 +112,8 @@ func replicasDiffer(s shardName) objection {
 	}
 }
 
-// withComparisonObjections adds to a list that the copies of some shards may lack a repair, and that the replicas of others differ.
+// withComparisonObjections adds to a list that the copies of some shards may lack a repair, and that the replicas of
+// others differ.
 func withComparisonObjections(others []objection, uncompared, disputed []shardName) []objection {
 	list := slices.Clone(others)
 	for _, s := range slices.SortedFunc(slices.Values(disputed), shardName.compare) {

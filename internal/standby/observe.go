@@ -264,7 +264,8 @@ func (o observation) agreesOn(collection string) bool {
 	return true
 }
 
-// stateOf changes with the consensus, and whenever a replica of a collection has applied a write or ended an optimization.
+// stateOf changes with the consensus, and whenever a replica of a collection has applied a write or ended an
+// optimization.
 func (o observation) stateOf(collection string) string {
 	replicas := map[peerID][]clusterapi.ShardDetails{}
 	for peer, view := range o.views {

@@ -122,8 +122,8 @@ func (s source) delete(ctx context.Context, at position, gone []clusterapi.Point
 	return s.target().delete(ctx, gone)
 }
 
-// confirm returns an error unless what was just read of a replica was its whole truth: it is still Active, and has the same
-// log as at a position. The server empties a replica before it recovers it.
+// confirm returns an error unless what was just read of a replica was its whole truth: it is still Active, and has the
+// same log as at a position. The server empties a replica before it recovers it.
 func (s source) confirm(ctx context.Context, at position) error {
 	now, err := s.renew(ctx)
 	if err != nil {
@@ -146,8 +146,8 @@ func (s source) continues(ctx context.Context, at position) error {
 	return s.reader().LogIDs(ctx, nothing, func(clusterapi.LogPage) error { return nil })
 }
 
-// unwritten returns those of some points that the replica has not changed since they were copied. It logs a write before it
-// applies it.
+// unwritten returns those of some points that the replica has not changed since they were copied. It logs a write
+// before it applies it.
 func (s source) unwritten(ctx context.Context, ids []clusterapi.PointID) ([]clusterapi.PointID, error) {
 	if len(ids) == 0 {
 		return nil, nil

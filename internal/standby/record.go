@@ -97,12 +97,17 @@ func outdated(stored, current record, age time.Duration) bool {
 	flagged := stored.LacksDeletes != current.LacksDeletes || stored.Hidden != current.Hidden
 	doubted := stored.Uncompared != current.Uncompared || stored.Suspect != current.Suspect
 	changedSource := !hasSource(stored, current.Peer, current.Started)
-	moved := !maps.Equal(stored.Logs, current.Logs) || stored.Transferred != current.Transferred || stored.Seen != current.Seen
-	moved = moved || stored.Within != current.Within || encode(stored.NextCompared) != encode(current.NextCompared)
+	moved := hasMoved(stored, current)
 	audited := encode(stored.NextID) != encode(current.NextID) || encode(stored.NextPoint) != encode(current.NextPoint)
 	due := moved && age >= positionsEvery || audited && age >= auditsEvery
 	urgent := gainsTime || flagged || doubted || changedSource
 	return urgent || due
+}
+
+// hasMoved reports whether a record has come further in its log or its comparison.
+func hasMoved(stored, current record) bool {
+	inLog := !maps.Equal(stored.Logs, current.Logs) || stored.Within != current.Within || stored.Seen != current.Seen
+	return inLog || stored.Transferred != current.Transferred || encode(stored.NextCompared) != encode(current.NextCompared)
 }
 
 // overdue returns the shards whose records are outdated, and when the last one was stored.

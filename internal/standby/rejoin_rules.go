@@ -22,7 +22,8 @@ type rejoinPlan struct {
 }
 
 // planRejoin discards the named collections. Without names, it discards those that the primary has too and that are not
-// being copied. Of a copy with halted shards, it discards only those. isHalted reports the follower's status of a collection.
+// being copied. Of a copy with halted shards, it discards only those. isHalted reports the follower's status of a
+// collection.
 func planRejoin(standby, primary observation, named []string, isHalted func(string) bool) (rejoinPlan, error) {
 	if err := mayRejoin(standby, primary, named); err != nil {
 		return rejoinPlan{}, err

@@ -11,7 +11,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 )
 
-// job is the work of one cycle on one shard. It chooses the step, which a logFollower, a wholeCopier or an auditor takes.
+// job is the work of one cycle on one shard. It chooses the step, which a logFollower, a wholeCopier or an auditor
+// takes.
 //
 // The primary acknowledges a write only after it has deactivated the replicas that missed it. So the log of a replica that is
 // Active at some time has, when it is read afterwards, every write that was acknowledged before.
@@ -23,7 +24,8 @@ type job struct {
 	primary, standby observation
 	ends             ends
 	received         int64
-	// holdsAge is true while the copy lacks a shard key. A collection has the age of its shards, so theirs stands for that key's.
+	// holdsAge is true while the copy lacks a shard key. A collection has the age of its shards, so theirs stands for that
+	// key's.
 	holdsAge bool
 }
 

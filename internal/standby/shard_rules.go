@@ -136,8 +136,8 @@ func (f shardFacts) stepWith(known []peerID) step {
 	return f.unchangedOn(known[:1])
 }
 
-// awaitsSource reports whether the other replicas may show for now that nothing is written to a shard that cannot follow. Only
-// its source shows that it was not repaired, when it is Active again.
+// awaitsSource reports whether the other replicas may show for now that nothing is written to a shard that cannot
+// follow. Only its source shows that it was not repaired, when it is Active again.
 func (f shardFacts) awaitsSource() bool {
 	_, stays := f.states[f.record.Peer]
 	settled := !f.record.LacksDeletes && !f.record.Uncompared

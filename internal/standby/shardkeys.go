@@ -38,8 +38,8 @@ func keysOf(c details) []shardKey {
 
 func (k shardKey) has(id clusterapi.ShardID) bool { return k.first <= id && id < k.end }
 
-// reachableKeys returns the keys that a copy is to have for now, and those of the primary that have to wait. The held keys
-// have a halted shard, so they stay, and no key can get their names, their ids or lower ones.
+// reachableKeys returns the keys that a copy is to have for now, and those of the primary that have to wait. The held
+// keys have a halted shard, so they stay, and no key can get their names, their ids or lower ones.
 func reachableKeys(have, onPrimary, held []shardKey, mayCreate bool) (want, waiting []shardKey) {
 	want = slices.Clone(held)
 	for _, k := range onPrimary {
@@ -54,6 +54,17 @@ func reachableKeys(have, onPrimary, held []shardKey, mayCreate bool) (want, wait
 	}
 	slices.SortFunc(want, func(a, b shardKey) int { return cmp.Compare(a.first, b.first) })
 	return want, waiting
+}
+
+// whyKeysWait returns nil if none does. unplaceable is the result of mayPlaceShards.
+func whyKeysWait(waiting []shardKey, unplaceable error) error {
+	switch {
+	case len(waiting) == 0:
+		return nil
+	case unplaceable != nil:
+		return fmt.Errorf("the shard key %s has no copy yet: %w", waiting[0].key, unplaceable)
+	}
+	return fmt.Errorf("the shard key %s has no copy yet, because a halted shard is in its way", waiting[0].key)
 }
 
 // keyStep creates or deletes a shard key.

@@ -16,8 +16,8 @@ import (
 // digestsAtOnce bounds the memory of a sidecar.
 const digestsAtOnce = 2
 
-// SidecarHandler serves what the follower of another region asks the sidecar of a server: wal.ChangesHandler with the same
-// keys, and the digests of points, so that a comparison does not send them between the regions.
+// SidecarHandler serves what the follower of another region asks the sidecar of a server: wal.ChangesHandler with the
+// same keys, and the digests of points, so that a comparison does not send them between the regions.
 func SidecarHandler(storage string, server *clusterapi.Client, keys func() []string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", wal.ChangesHandler(storage, keys))

@@ -48,8 +48,8 @@ func (g *glacier) withClass(entry []byte) []byte {
 	return entry
 }
 
-// Given a rule of the bucket that has archived a shared segment; When the next backup runs; Then it can be restored, and the list,
-// the dry run and the restore of the earlier one name that object, until it is back.
+// Given a rule of the bucket that has archived a shared segment; When the next backup runs; Then it can be restored,
+// and the list, the dry run and the restore of the earlier one name that object, until it is back.
 func TestArchivedObjects(t *testing.T) {
 	slowtest.Skip(t)
 	t.Parallel()

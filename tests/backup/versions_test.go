@@ -36,8 +36,8 @@ func (f folder) reused(t *testing.T) int64 {
 	return f.identity.Newest(t, f.Catalog).Summary.Reused
 }
 
-// Given compose's server, which has no cluster mode, in an untested version; When it is backed up; Then the first backup checks
-// it, and the next shares the segments. If the check fails, backups are whole, and say why.
+// Given compose's server, which has no cluster mode, in an untested version; When it is backed up; Then the first
+// backup checks it, and the next shares the segments. If the check fails, backups are whole, and say why.
 func TestIncrementalBackupsOfAnUntestedSingleServer(t *testing.T) {
 	slowtest.Skip(t)
 	t.Parallel()

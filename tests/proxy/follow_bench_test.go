@@ -250,8 +250,8 @@ func (p *primaryRegion) load(b *testing.B) *application {
 	return a
 }
 
-// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost of the
-// earlier one depends on the segments, so it gets the collection as it was built.
+// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost
+// of the earlier one depends on the segments, so it gets the collection as it was built.
 func BenchmarkFollow(b *testing.B) {
 	p := startPrimary(b, 3)
 	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
@@ -292,8 +292,8 @@ func BenchmarkFollow(b *testing.B) {
 	b.ReportMetric(ours.p95/earlier.p95, "p95-ratio")
 }
 
-// BenchmarkCostOfFollowing measures the primary's CPU at 20 changes and ten searches a second, five times without a follower and with
-// one. The target for the median of their ratios is 1.1.
+// BenchmarkCostOfFollowing measures the primary's CPU at 20 changes and ten searches a second, five times without a
+// follower and with one. The target for the median of their ratios is 1.1.
 func BenchmarkCostOfFollowing(b *testing.B) {
 	p, shepherd := startPrimary(b, 3), buildShepherd(b, "")
 	a, to := p.load(b), p.startRegion(b, 3)

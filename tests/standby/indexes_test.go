@@ -44,8 +44,8 @@ func (r *region) indexes(t *testing.T) []string {
 	return slices.Sorted(maps.Keys(must(r.api.Definition(t.Context(), "c"))(t).Indexes))
 }
 
-// Given a slow index, behind which another one and a deletion are queued; When nothing else changes the primary's consensus;
-// Then the standby gets all three.
+// Given a slow index, behind which another one and a deletion are queued; When nothing else changes the primary's
+// consensus; Then the standby gets all three.
 func TestAnIndexThatIsListedLateArrives(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, p := t.Context(), withTexts(t)

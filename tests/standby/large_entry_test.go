@@ -20,8 +20,8 @@ import (
 
 var atLength = waittest.Poll{Within: 10 * time.Minute, Every: time.Second}.Eventually
 
-// Given an update by a filter, whose entry names a million points; When each stream of their ids breaks after a seventh of them,
-// and the follower is replaced halfway; Then the update arrives, and hardly a point is read twice.
+// Given an update by a filter, whose entry names a million points; When each stream of their ids breaks after a seventh
+// of them, and the follower is replaced halfway; Then the update arrives, and hardly a point is read twice.
 func TestALargeEntryArrivesThroughBrokenStreams(t *testing.T) {
 	slowtest.Skip(t)
 	const points, batch = 1_000_000, 50_000

@@ -22,7 +22,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
 
-// differing is a primary of three servers, whose one shard has an Active replica that has missed some acknowledged writes.
+// differing is a primary of three servers, whose one shard has an Active replica that has missed some acknowledged
+// writes.
 type differing struct {
 	*pair
 	t *testing.T
@@ -30,8 +31,8 @@ type differing struct {
 	holders []*qdrantprocess.Server
 }
 
-// startDiffering makes the holder with an index miss updates of the last points, and then an insert and a delete, unless it is
-// to have the same ids.
+// startDiffering makes the holder with an index miss updates of the last points, and then an insert and a delete,
+// unless it is to have the same ids.
 func startDiffering(t *testing.T, replicas, stale, points int, datatype string, sameIDs bool) differing {
 	t.Helper()
 	ctx, p := t.Context(), follow(t, startRegion(t, 3, "QDRANT__STORAGE__WAL__WAL_RETAIN_CLOSED=128"), startRegion(t, 1))
@@ -63,7 +64,7 @@ func (p *pair) ripen(t *testing.T) {
 	eventually(t, "the ends of the other logs", func(ctx context.Context) error {
 		err := p.Cycle(ctx)
 		if p.collection("c").Writes.Before(ripe) {
-			return cmp.Or(err, errors.New("a write may still be on its way"))
+			return errors.Join(err, errors.New("a write may still be on its way"))
 		}
 		return err
 	})
@@ -141,8 +142,8 @@ func TestARepairReachesAShardThatIsCopiedWhole(t *testing.T) {
 	d.catchUp(t, "c")
 }
 
-// Given a stale copy that is too large for the promotion's own comparison of payloads; When a switch follows the repair at once;
-// Then the promoted standby has the updates, and the other points have not crossed the link.
+// Given a stale copy that is too large for the promotion's own comparison of payloads; When a switch follows the repair
+// at once; Then the promoted standby has the updates, and the other points have not crossed the link.
 func TestASwitchRightAfterARepair(t *testing.T) {
 	slowtest.Skip(t)
 	d := startDiffering(t, 2, 0, 30_000, "float32", true)
@@ -211,7 +212,8 @@ func TestAStaleSourceTakesNoWriteFromTheStandby(t *testing.T) {
 	d.requireEqual(t, "c")
 }
 
-// Given writes; When the primary's servers restart one after the other; Then only those writes and digests cross the link.
+// Given writes; When the primary's servers restart one after the other; Then only those writes and digests cross the
+// link.
 func TestARolloutCostsNoWholeCopy(t *testing.T) {
 	slowtest.Skip(t)
 	p := follow(t, startRegion(t, 3, "QDRANT__STORAGE__WAL__WAL_RETAIN_CLOSED=64"), startRegion(t, 1))
@@ -239,8 +241,8 @@ func TestARolloutCostsNoWholeCopy(t *testing.T) {
 	assert.Less(t, p.received(t)-before, 2.5e6, "the idle collection alone has 4 MB")
 }
 
-// Given a follower in the midst of a wrong update; When the collection is recovered from its snapshot of just before, whose log
-// ends at the follower's position; Then the standby loses that update too.
+// Given a follower in the midst of a wrong update; When the collection is recovered from its snapshot of just before,
+// whose log ends at the follower's position; Then the standby loses that update too.
 func TestARecoveryTakesAHalfCopiedUpdateBack(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, p := t.Context(), follow(t, startRegion(t, 1), startRegion(t, 1))

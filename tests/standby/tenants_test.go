@@ -61,7 +61,8 @@ func (c tenants) copied(key string) string {
 }
 
 // Given the newest tenant's key, which is dropped and created again between two cycles; When its shard halts;
-// Then all other tenants go on, the shard keeps its copy and stops a planned switch, and a rejoin replaces only that shard.
+// Then all other tenants go on, the shard keeps its copy and stops a planned switch, and a rejoin replaces only that
+// shard.
 func TestOneTenantStopsNoOther(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*timeouts.Rollout)

@@ -43,8 +43,8 @@ func TestAnUntestedPatchIsCopiedWithAllItsSettings(t *testing.T) {
 	assert.Equal(t, "optimizer_config.deleted_threshold is 0.4 instead of 0.3", p.collection("c").Dropped)
 }
 
-// Given a primary of the previous minor version, as between the upgrades of the two regions; When it is written to, and its
-// source restarts; Then the standby follows its log, and a planned switch keeps every point and setting.
+// Given a primary of the previous minor version, as between the upgrades of the two regions; When it is written to, and
+// its source restarts; Then the standby follows its log, and a planned switch keeps every point and setting.
 func TestAPrimaryOfThePreviousVersion(t *testing.T) {
 	slowtest.Skip(t)
 	ctx, previous := t.Context(), servertest.RequirePrevious(t)

@@ -10,8 +10,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/store"
 )
 
-// This file finds the objects that a rule of the bucket has archived. They are no damage: a backup that has some still counts
-// for the retention, and can be restored once they are back.
+// This file finds the objects that a rule of the bucket has archived. They are no damage: a backup that has some still
+// counts for the retention, and can be restored once they are back.
 
 // ArchivedObjects are those of one backup.
 type ArchivedObjects struct {
@@ -65,7 +65,8 @@ func (c Catalog) FindArchived(ctx context.Context, listed Pool, shards []Shard) 
 	return slices.DeleteFunc(keys, func(key string) bool { return key == "" }), nil
 }
 
-// checkUnarchived returns an error if the store has archived an object of a new backup, since it was stored or found fit to share.
+// checkUnarchived returns an error if the store has archived an object of a new backup, since it was stored or found
+// fit to share.
 func (c Catalog) checkUnarchived(listed Pool, contents Contents) error {
 	for _, o := range usesOf(contents).Objects() {
 		if listed.Access[o.Key] == store.Archived {

@@ -92,7 +92,8 @@ func (c Catalog) parseDamage(record string) (key string, at time.Time) {
 	return c.folder(data) + rest, at
 }
 
-// judge notes in a backup whether one of its objects is missing or archived, or was found damaged since the backup last passed.
+// judge notes in a backup whether one of its objects is missing or archived, or was found damaged since the backup last
+// passed.
 func (p Pool) judge(b *Backup, objects []Object) {
 	var passed time.Time
 	if b.Verification != nil && b.Verification.Problem == "" {

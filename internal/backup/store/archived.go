@@ -18,7 +18,8 @@ type Access int
 // The values of Access.
 const (
 	Ready Access = iota
-	// Uncertain is for the temporary copy of an archived object, and for an object that may be archived without showing it.
+	// Uncertain is for the temporary copy of an archived object, and for an object that may be archived without showing
+	// it.
 	Uncertain
 	Archived
 )
@@ -26,7 +27,8 @@ const (
 // leastTieredAge is the age from which Amazon's Intelligent-Tiering can archive an object, which keeps its class.
 const leastTieredAge = 90 * 24 * time.Hour
 
-// accessInS3 knows the classes of Amazon, and those that compatible stores call archive. Google has a class of that name too.
+// accessInS3 knows the classes of Amazon, and those that compatible stores call archive. Google has a class of that
+// name too.
 func accessInS3(info minio.ObjectInfo, endpoint string, now time.Time) Access {
 	class := strings.ToUpper(info.StorageClass)
 	archive := class == "GLACIER" || strings.Contains(class, "ARCHIVE") && !strings.Contains(endpoint, ".googleapis.com")

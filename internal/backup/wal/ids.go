@@ -252,8 +252,8 @@ func (r *idReader) readDeletedVector(i item) error {
 	return err
 }
 
-// eachPage calls a function with the ids that the entries before an index name, but for some of the first entry. It returns
-// the place after them.
+// eachPage calls a function with the ids that the entries before an index name, but for some of the first entry. It
+// returns the place after them.
 func (t *Tail) eachPage(skip, until uint64, send func(clusterapi.LogPage) error) (place, error) {
 	r := idReader{from: bufio.NewReaderSize(nil, bufferSize), send: send, omitted: skip}
 	at := place{Position: t.begin}

@@ -18,7 +18,8 @@ func RequireBinary(t testing.TB) string {
 	return binary
 }
 
-// RequirePrevious returns the path of a server of the minor version before that of QDRANT_BIN, and skips the test if there is none.
+// RequirePrevious returns the path of a server of the minor version before that of QDRANT_BIN, and skips the test if
+// there is none.
 func RequirePrevious(t testing.TB) string {
 	t.Helper()
 	binary := os.Getenv("QDRANT_PREVIOUS_BIN")
