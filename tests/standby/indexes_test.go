@@ -21,7 +21,7 @@ import (
 func withTexts(t *testing.T) *pair {
 	t.Helper()
 	p := follow(t, startRegion(t, 1), startRegion(t, 1))
-	p.from.Call(t, "PUT", "/collections/c?timeout=120", `{"shard_number": 1}`)
+	p.from.Call(t, "PUT", "/collections/c?timeout=120", `{"shard_number": 1, "optimizers_config": {"default_segment_number": 1}}`)
 	for from := 0; from < 10_000; from += 1000 {
 		var points []object
 		for id := from; id < from+1000; id++ {
