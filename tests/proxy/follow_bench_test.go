@@ -250,52 +250,35 @@ func (p *primaryRegion) load(b *testing.B) *application {
 	return a
 }
 
-// BenchmarkFollow runs the follower of the last release and this one with their defaults, one after the other. The cost
-// of the earlier one depends on the segments, so it gets the collection as it was built.
+// BenchmarkFollow runs the follower with its defaults, beside a steady writer and then a burst.
 func BenchmarkFollow(b *testing.B) {
-	p := startPrimary(b, 3)
-	shepherds := map[string]string{"this": buildShepherd(b, ""), lastRelease: buildShepherd(b, lastRelease)}
+	p, shepherd := startPrimary(b, "", 3), buildShepherd(b, "")
 	a := p.load(b)
-
 	report := func(name string, points int, w window) {
 		fmt.Printf("%s, %.0f changes a second: lag %.1f s, at most %.1f; %.1f bytes for each changed one; CPU of the primary %.1f %%, of the standby %.1f %%; p95 %.1f ms\n",
 			name, float64(points)*w.changesPerSecond, w.medianLag, w.mostLag, w.bytesPerByte, w.primaryCPU, w.standbyCPU, w.p95)
 	}
 	report("no follower", 2, a.measure(region{}, *followFor/2, a.change))
-	steady := map[string]window{}
-	for _, name := range []string{lastRelease, "this"} {
-		p.awaitIdle(b)
-		to := p.startRegion(b, 3)
-		f := p.follow(b, shepherds[name], to)
-		f.awaitCopy()
-		to.awaitIdle(b)
-		if name == lastRelease {
-			a.measure(to, time.Minute, a.change) // its first snapshot under writes is smaller than the later ones
-		}
-		steady[name] = a.measure(to, *followFor, a.change)
-		report(name, 2, steady[name])
-		if name == "this" {
-			burst := a.measure(to, 20*time.Second, func(int) { a.insert(old(98)...) })
-			report(name, 100, burst)
-			b.ReportMetric(burst.mostLag, "burst-lag-s")
-			f.awaitCopy()
-			p.requireEqual(b, to, 3)
-		}
-		f.end()
-		to.Close()
-	}
-	ours, earlier := steady["this"], steady[lastRelease]
-	b.ReportMetric(ours.mostLag, "lag-s")
-	b.ReportMetric(ours.bytesPerByte, "bytes/byte")
-	b.ReportMetric(ours.bytesPerByte/earlier.bytesPerByte, "bytes-ratio")
-	b.ReportMetric(ours.primaryCPU/earlier.primaryCPU, "cpu-ratio")
-	b.ReportMetric(ours.p95/earlier.p95, "p95-ratio")
+	p.awaitIdle(b)
+	to := p.startRegion(b, 3)
+	f := p.follow(b, shepherd, to)
+	f.awaitCopy()
+	to.awaitIdle(b)
+	steady := a.measure(to, *followFor, a.change)
+	report("follower", 2, steady)
+	burst := a.measure(to, 20*time.Second, func(int) { a.insert(old(98)...) })
+	report("follower", 100, burst)
+	f.awaitCopy()
+	p.requireEqual(b, to, 3)
+	b.ReportMetric(steady.mostLag, "lag-s")
+	b.ReportMetric(burst.mostLag, "burst-lag-s")
+	b.ReportMetric(steady.bytesPerByte, "bytes/byte")
 }
 
 // BenchmarkCostOfFollowing measures the primary's CPU at 20 changes and ten searches a second, five times without a
 // follower and with one. The target for the median of their ratios is 1.1.
 func BenchmarkCostOfFollowing(b *testing.B) {
-	p, shepherd := startPrimary(b, 3), buildShepherd(b, "")
+	p, shepherd := startPrimary(b, "", 3), buildShepherd(b, "")
 	a, to := p.load(b), p.startRegion(b, 3)
 	var ratios []float64
 	for range 5 {
@@ -314,7 +297,7 @@ func BenchmarkCostOfFollowing(b *testing.B) {
 
 // BenchmarkComparison restarts the primary's only server, after which the follower compares all points with it.
 func BenchmarkComparison(b *testing.B) {
-	p, ctx := startPrimary(b, 1), b.Context()
+	p, ctx := startPrimary(b, "", 1), b.Context()
 	p.load(b)
 	f := p.follow(b, buildShepherd(b, ""), p.startRegion(b, 1))
 	f.awaitCopy()
@@ -335,7 +318,7 @@ func BenchmarkComparison(b *testing.B) {
 
 // BenchmarkIdleStandby follows 100 collections of three shards on one server, to which nobody writes.
 func BenchmarkIdleStandby(b *testing.B) {
-	p, ctx, shepherd := startPrimary(b, 1), b.Context(), buildShepherd(b, "")
+	p, ctx, shepherd := startPrimary(b, "", 1), b.Context(), buildShepherd(b, "")
 	for i := range 100 {
 		name := fmt.Sprint("c", i)
 		require.NoError(b, p.peers[0].CreateCollection(ctx, name, clusterapi.Object{

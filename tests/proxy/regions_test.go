@@ -28,6 +28,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/waittest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
@@ -35,8 +36,8 @@ import (
 
 // This file runs followers as programs, between two regions of the default installation with TLS.
 
-// lastRelease sent partial snapshots.
-const lastRelease = "ca5ec73"
+// lastRelease cannot read the manifests of Qdrant 1.21.
+const lastRelease = "5671de2"
 
 var atLength = waittest.Poll{Within: 15 * time.Minute, Every: 250 * time.Millisecond}.Eventually
 
@@ -52,18 +53,20 @@ type primaryRegion struct {
 	region
 	// directory has the certificate of both regions.
 	directory, config string
-	trust             *tls.Config
-	proxy             *nginx
-	sidecars          []int
-	link              string
+	// binary is the server of both regions, or "" for QDRANT_BIN.
+	binary   string
+	trust    *tls.Config
+	proxy    *nginx
+	sidecars []int
+	link     string
 	// bytes counts those on the link, in both directions.
 	bytes atomic.Int64
 }
 
-func startPrimary(t testing.TB, servers int) *primaryRegion {
+func startPrimary(t testing.TB, binary string, servers int) *primaryRegion {
 	t.Helper()
 	objects := chart.Render(t, "standby: {role: primary, source: 'https://other.invalid'}", chart.DefaultInstallation())
-	p := &primaryRegion{directory: t.TempDir(), config: objects.ConfigMap(t, chart.Fullname).Data["production.yaml"]}
+	p := &primaryRegion{binary: binary, directory: t.TempDir(), config: objects.ConfigMap(t, chart.Fullname).Data["production.yaml"]}
 	var err error
 	p.trust, err = profile.WriteCertificate(p.directory, "q-qdrant."+chart.Namespace+".svc.cluster.local")
 	require.NoError(t, err)
@@ -85,7 +88,7 @@ func (p *primaryRegion) startRegion(t testing.TB, servers int) region {
 	if os.Getenv("QDRANT_BIN") == "" {
 		t.Skip("SKIP: set QDRANT_BIN")
 	}
-	options := qdrantprocess.Options{TLS: p.directory, Env: []string{"QDRANT__STORAGE__QUOTAS__ENABLED=false"}} // the disk may be full
+	options := qdrantprocess.Options{Binary: p.binary, TLS: p.directory, Env: []string{"QDRANT__STORAGE__QUOTAS__ENABLED=false"}} // the disk may be full
 	cluster, err := profile.Start(t.Context(), t.TempDir(), servers, p.config, options)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
@@ -249,7 +252,7 @@ func (p *primaryRegion) requireEqual(t testing.TB, other region, shards int) {
 // Then each of them keeps the standby equal, and its promotion leaves a collection that builds its graphs.
 func TestTheUpgradeOfAStandby(t *testing.T) {
 	slowtest.Skip(t)
-	ctx, p := t.Context(), startPrimary(t, 1)
+	ctx, p := t.Context(), startPrimary(t, servertest.RequirePrevious(t), 1)
 	to, earlier, current := p.startRegion(t, 1), buildShepherd(t, lastRelease), buildShepherd(t, "")
 	require.NoError(t, p.peers[0].CreateCollection(ctx, "docs", clusterapi.Object{
 		"vectors": clusterapi.Object{"size": 2, "distance": "Dot"}, "shard_number": 2, "replication_factor": 1, "write_consistency_factor": 1,

@@ -1887,6 +1887,19 @@ spec:
         for: 1h
         labels:
           severity: critical
+      - alert: ShepherdPrimaryCannotStepDown
+        annotations:
+          description: A pod of its proxy would go on passing writes after a promotion
+            of the other region.
+          runbook: The log of the container shepherd-watch-term has the cause. Without
+            that container, set standby.source.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdPrimaryCannotStepDown.md
+          summary: This primary cannot ask the other region
+        expr: min by (namespace, job) (shepherd_standby_reaches_other_region{namespace="qdrant-test",
+          job="q-shepherd"}) == 0
+        for: 10m
+        labels:
+          severity: warning
     - name: qdrant-peers
       rules:
       - alert: QdrantInstanceDown
