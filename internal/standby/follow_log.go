@@ -151,12 +151,6 @@ func (l logFollower) copyEntries(ctx context.Context, end position) (until uint6
 			return 0, err
 		}
 	}
-	if shown.lastInDoubt && l.cycle.final {
-		// The entry may be an index that is being built, and name no point. A read waits for that too.
-		if _, err := l.read(ctx, []clusterapi.PointID{{}}, false); err != nil {
-			return 0, err
-		}
-	}
 	if !shown.lastInDoubt && shown.until < end.Index {
 		return shown.until, nil
 	}

@@ -104,7 +104,7 @@ func (p *promoter) catchUp(ctx context.Context) error {
 	case p.compared:
 		return p.checkObjections(p.board.andComparisons(p.pair.objections))
 	case p.AllowDifferingReplicas:
-		// This cycle may have waited for an index, which only the next one finds.
+		// An index may have been finished during this cycle, which only the next one finds.
 		p.compared = true
 		return p.catchUp(ctx)
 	}
