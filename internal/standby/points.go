@@ -116,10 +116,26 @@ func (s source) delete(ctx context.Context, at position, gone []clusterapi.Point
 	if len(gone) == 0 {
 		return nil
 	}
-	if err := s.confirm(ctx, at); err != nil {
+	confirm := s.confirm
+	if s.knowsNoChange(ctx) {
+		confirm = s.continues
+	}
+	if err := confirm(ctx, at); err != nil {
 		return err
 	}
 	return s.target().delete(ctx, gone)
+}
+
+// knowsNoChange reports whether the replica's own peer still has the commit of the job's observation. It empties the
+// replica, or hides points, only after a later one, so the other peers need not be asked after each delete.
+func (s source) knowsNoChange(ctx context.Context) bool {
+	if !s.primary.settled {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, quickTimeout)
+	defer cancel()
+	now, err := s.reader().Cluster(ctx)
+	return err == nil && now.PeerID == s.peer && now.Raft.Commit == s.primary.Commit && now.Consensus.Working()
 }
 
 // confirm returns an error unless what was just read of a replica was its whole truth: it is still Active, and has the

@@ -103,6 +103,29 @@ func TestAShardFollowsItsLog(t *testing.T) {
 	})
 }
 
+func TestADeleteAsksOnlyItsSourceUnlessTheConsensusHasChanged(t *testing.T) {
+	t.Parallel()
+	play(t, "", func(s *scene) {
+		s.lookTwice()
+		s.write()
+		asked := requests(s.from)
+		time.Sleep(time.Second)
+		s.catchUp()
+		s.requireCopied(2, 3, 4, 5)
+		assert.Equal(s.t, len(s.from.Peers)+1, asked["GET /cluster"])
+
+		fill(s.original(), 9, 2, 3, 4, 5)
+		s.name(2)
+		s.duringTheRead(func() {
+			s.from.Commit++
+			s.original().Replica(1).State, s.original().Replica(1).IDs = clusterapi.Recovery, nil
+		})
+		time.Sleep(time.Second)
+		require.ErrorIs(s.t, s.Cycle(s.t.Context()), errInactive)
+		s.requireNone(destroys)
+	})
+}
+
 func TestIdleShardsCostNoRequests(t *testing.T) {
 	t.Parallel()
 	play(t, "", func(s *scene) {
