@@ -125,7 +125,7 @@ func TestIncrementalBackupsOfThePreviousVersion(t *testing.T) {
 			source.Call(t, "POST", "/collections/words/points/delete?wait=true", `{"points": [1, 2]}`)
 			segments.works(t, "backup", source.flag)
 			requireRestored(segments)
-			source.busy().Upsert(t, "words", 190, 20, 16)
+			source.busy().Upsert(t, "words", 190, 210, 16)
 			logged.continues(t, withSidecars)
 			requireRestored(logged)
 		})
