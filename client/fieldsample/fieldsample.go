@@ -4,7 +4,6 @@ package fieldsample
 import (
 	"cmp"
 	"fmt"
-	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"maps"
 	"math"
 	"slices"
@@ -23,9 +22,8 @@ var shares = []float64{0.05, 0.1, 0.2}
 // An integer index gets matches, so pass float for one that has only ranges.
 func Conditions(field, indexType string, payloads []map[string]any) []Condition {
 	var values []any
-	path := payloadpath.Parse(field)
 	for _, payload := range payloads {
-		values = append(values, payloadpath.Elements(path.Values(payload))...)
+		values = append(values, Values(payload, field)...)
 	}
 	switch indexType {
 	case "float":

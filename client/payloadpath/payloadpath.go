@@ -37,6 +37,9 @@ func Parse(field string) Path {
 	return steps
 }
 
+// FirstKey returns the first key of a field as it is written there.
+func FirstKey(field string) string { return stepPattern.FindString(field) }
+
 func entersArray(step string) bool { return strings.HasPrefix(step, "[") }
 
 // Selector returns the part of the payload to ask for: the path up to its first array.
@@ -96,16 +99,4 @@ func Children(value any, step string) []any {
 		return nil
 	}
 	return array[i : i+1]
-}
-
-// Elements replaces each array by its elements, as indexes and filters do.
-func Elements(values []any) (elements []any) {
-	for _, value := range values {
-		if array, is := value.([]any); is {
-			elements = append(elements, array...)
-		} else {
-			elements = append(elements, value)
-		}
-	}
-	return elements
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
@@ -47,7 +48,7 @@ func TestAPathFindsWhatAFilterOfTheServerFinds(t *testing.T) {
 			assert.Contains(t, fmt.Sprint(point.GetPayload()), `"x"`, "the selector of %s", field)
 		}
 		for id, payload := range stored {
-			if slices.ContainsFunc(payloadpath.Elements(path.Values(payload)), func(value any) bool { return value == "x" }) {
+			if slices.ContainsFunc(fieldsample.Elements(path.Values(payload)), func(value any) bool { return value == "x" }) {
 				got = append(got, payloads[id])
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/internal/jsonvalue"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
@@ -103,7 +104,7 @@ func firstGroups(hits []*qdrant.ScoredPoint, path payloadpath.Path, count, size 
 	}
 	places, members := map[any]int{}, map[member]bool{}
 	for _, hit := range hits {
-		values := payloadpath.Elements(path.All(jsonvalue.Map(hit.GetPayload())))
+		values := fieldsample.Elements(path.All(jsonvalue.Map(hit.GetPayload())))
 		if slices.ContainsFunc(values, namesNoGroup) {
 			continue
 		}

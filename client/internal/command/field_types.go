@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/qdrant/go-client/qdrant"
 
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/internal/strictmode"
 	"github.com/qdrant-shepherd/shepherd/client/internal/vectorfile"
 	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
@@ -128,7 +129,7 @@ func commonType(values []any) vectorfile.Type {
 // noteUnindexed names the first value of each field that its index cannot read, and that filters therefore miss.
 func (d *destination) noteUnindexed(one document) {
 	for key, kind := range d.indexes {
-		for _, value := range payloadpath.Elements(payloadpath.Parse(key).Values(one.Payload)) {
+		for _, value := range fieldsample.Values(one.Payload, key) {
 			if value != nil && !indexReads(kind, value) {
 				d.s.note("the %s index of field %s cannot read %.60q of point %s, so filters miss such points", strings.ToLower(kind.String()), key, fmt.Sprint(value), one.ID)
 				delete(d.indexes, key)
@@ -177,7 +178,7 @@ func filterFor(ctx context.Context, text string, c *vector.Collection[document],
 		}
 		if _, asked := known[key]; !asked {
 			values, _ := storedValues(ctx, c, info, key) // the search itself reports an error
-			known[key] = commonType(payloadpath.Elements(values))
+			known[key] = commonType(fieldsample.Elements(values))
 		}
 		return known[key]
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
@@ -50,7 +50,7 @@ func accepts(t *testing.T, indexType, stored string) bool {
 	t.Helper()
 	var payload clusterapi.Object
 	require.NoError(t, json.Unmarshal([]byte(`{"f": `+stored+`}`), &payload))
-	return !slices.ContainsFunc(payloadpath.Elements(payloadpath.Parse("f").Values(payload)), func(value any) bool { return !fits(indexType, value) })
+	return !slices.ContainsFunc(fieldsample.Values(payload, "f"), func(value any) bool { return !fits(indexType, value) })
 }
 
 func TestAnIndexThatFitsChangesNoSimpleMatch(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
-	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
@@ -125,7 +124,7 @@ func (m meter) sampleConditions(ctx context.Context, types map[string]string) (c
 	var roots []string
 	fields := slices.Sorted(maps.Keys(types))
 	for _, field := range fields {
-		roots = append(roots, payloadpath.Parse(field).Selector())
+		roots = append(roots, fieldsample.Root(field))
 	}
 	hits, err := m.peer.Query(ctx, m.name, clusterapi.Object{
 		"query": clusterapi.Object{"sample": "random"}, "with_payload": roots,

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
 	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
@@ -26,7 +27,7 @@ func (x Index) checkValues(ctx context.Context, s survey) (points int, err error
 	holders, path := s.collections[x.Collection].holders, payloadpath.Parse(x.Field)
 	for _, shard := range slices.Sorted(maps.Keys(holders)) {
 		err := x.eachPayload(ctx, s.Clients[holders[shard]], shard, func(id clusterapi.PointID, payload map[string]any) error {
-			values := payloadpath.Elements(path.Values(payload))
+			values := fieldsample.Elements(path.Values(payload))
 			points += min(1, len(values))
 			if slices.ContainsFunc(values, func(value any) bool { return !fits(x.Type, value) }) {
 				return fmt.Errorf("point %s has a value that does not fit an index of the type %s, which would change what matches; "+
