@@ -106,7 +106,7 @@ func TestExpressionsOfPoliciesHaveTheRightTypes(t *testing.T) {
 		assert.Empty(t, checked.Status.TypeChecking.ExpressionWarnings, id(object))
 		looked = append(looked, id(object))
 	}
-	assert.Len(t, looked, 3, "the guard, its keeper, and the policy for revisions")
+	assert.Len(t, looked, 4, "the guard, its keeper, and the policies for revisions and evictions")
 }
 
 // templatesOfObjects are the templates that render objects.
@@ -114,7 +114,8 @@ func templatesOfObjects(t *testing.T) []string {
 	t.Helper()
 	var files []string
 	for _, file := range chart.Loaded(t).Templates {
-		if strings.HasSuffix(file.Name, ".yaml") {
+		// That one renders only with a cluster to ask: see TestHooksStartWithClassesOfTheRelease.
+		if strings.HasSuffix(file.Name, ".yaml") && file.Name != "templates/extra-objects-for-hooks.yaml" {
 			files = append(files, file.Name)
 		}
 	}

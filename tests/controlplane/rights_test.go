@@ -95,9 +95,9 @@ func needsOfTend(d *deployment) []need {
 	}
 }
 
-// needsOfTendWithAutoscaler adds what autoscaling.enabled does.
-func needsOfTendWithAutoscaler(d *deployment) []need {
-	return append(needsOfTend(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.DesiredReplicas"})
+// needsOfTendInProduction adds what autoscaling.enabled does, beside the proxy.
+func needsOfTendInProduction(d *deployment) []need {
+	return append(needsOfTendWithEvictions(d), need{verb: "get", resource: "horizontalpodautoscalers.autoscaling", names: []string{d.fullname()}, by: "kube.Client.DesiredReplicas"})
 }
 
 func allClaims(d *deployment) []string {
@@ -356,7 +356,7 @@ func TestRights(t *testing.T) {
 		replicas   int32
 		pods, tend func(*deployment) []need
 	}{
-		"values_prod": {scenario(t, "values-prod.yaml"), 3, needsOfPods, needsOfTendWithAutoscaler},
+		"values_prod": {scenario(t, "values-prod.yaml"), 3, needsOfPods, needsOfTendInProduction},
 		"values_dev":  {scenario(t, "values-dev.yaml"), 1, nothing, nil},
 		// Its pods have the role of values-prod's.
 		"values_dev_with_node_zones": {scenario(t, "values-dev.yaml", shepherdWithZones), 1, nil, needsOfTendWithZones},

@@ -72,13 +72,14 @@ func TestAnUpgradeThatWouldLoseDataIsRefused(t *testing.T) {
 	d := s.start(t)
 	before := d.listObjects(t)
 	for values, message := range map[string]string{
-		"tls: {mode: strict, existingSecret: certificate}":                                                                    "set tls.p2p=false",
+		"{tls: {mode: strict, existingSecret: certificate}, proxy: {tls: {shareServerCertificate: true}}}":                    "set tls.p2p=false",
 		"{shepherd: {enabled: false}, guard: {enabled: false}, autoscaling: {enabled: true, minReplicas: 1, maxReplicas: 2}}": "autoscaling.maxReplicas: 3 pods run",
 	} {
 		assert.ErrorContains(t, d.upgrade(t, s.with(t, values)), message)
 	}
 	assert.Empty(t, changes(before, d.listObjects(t)))
-	require.NoError(t, d.upgrade(t, s.with(t, "{shepherd: {enabled: false}, guard: {enabled: false}, tls: {mode: strict, existingSecret: certificate, p2p: false}}")))
+	require.NoError(t, d.upgrade(t, s.with(t, "{shepherd: {enabled: false}, guard: {enabled: false}, tls: {mode: strict, existingSecret: certificate, p2p: false}}",
+		"proxy: {tls: {shareServerCertificate: true}}")))
 }
 
 // TestAServerThatCannotFollowIsRefused: the chart sees which server runs, and an upgrade that would skip a minor version changes nothing.
@@ -184,7 +185,7 @@ func TestUpgradeFromBeforeShepherd(t *testing.T) {
 		// That chart's own server is too old for an upgrade to today's.
 		values := s.with(t, "image: {tag: v1.20.4-unprivileged}")
 		delete(values["hnsw"].(map[string]any), "effort")
-		for _, unknown := range []string{"shepherd", "guard", "quotas", "nodeFailure", "recovery", "searchTuning"} {
+		for _, unknown := range []string{"shepherd", "guard", "quotas", "nodeFailure", "proxy", "recovery", "searchTuning"} {
 			delete(values, unknown)
 		}
 		if budget, ok := values["podDisruptionBudget"]; ok {

@@ -81,8 +81,9 @@ func (w twin) load() {
 		w.app.index(name, "team", qdrant.FieldType_FieldTypeKeyword)
 		w.app.load(name)
 	}
+	// The last points of each shard can stay below the indexing threshold.
 	poll.EventuallyTrue(w.t, "the graphs", func() bool {
-		return !slices.ContainsFunc(appCollections, func(name string) bool { return w.describe(w.pods[0].Client, name).Indexed < loadedPoints*9/10 })
+		return !slices.ContainsFunc(appCollections, func(name string) bool { return w.describe(w.pods[0].Client, name).Indexed < loadedPoints*2/3 })
 	})
 }
 

@@ -43,6 +43,6 @@ func TestImagesAreLoadedFromTheContainerdImageStore(t *testing.T) {
 
 	imported, err := os.ReadFile(filepath.Join(path, "up-worker"))
 	require.NoError(t, err)
-	assert.Regexp(t, `^docker.io/qdrant/qdrant:v\S+\n`+shepherdImage+`\n$`, string(imported))
+	assert.Regexp(t, `^docker.io/qdrant/qdrant:v\S+\ndocker.io/nginx/\S+\n`+shepherdImage+`\n$`, string(imported))
 	assert.NoFileExists(t, filepath.Join(path, "up-control-plane"))
 }
