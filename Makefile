@@ -439,15 +439,15 @@ minor := $(lastword $(subst ., ,$(KUBERNETES_VERSION)))
 
 $(BIN)/.helm-$(HELM_VERSION):
 	# Set the versions that are set in a release of Helm. Without them, Helm assumes Kubernetes 1.20.
-	$(call build,$(BIN)/helm,helm.sh/helm/v3/cmd/helm,-X helm.sh/helm/v3/internal/version.version=$(HELM_VERSION) -X helm.sh/helm/v3/pkg/lint/rules.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/lint/rules.k8sVersionMinor=$(minor) -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMinor=$(minor))
+	$(call build,$(BIN)/helm,helm.sh/helm/v3/cmd/helm,-X helm.sh/helm/v3/internal/version.version=$(HELM_VERSION) -X helm.sh/helm/v3/pkg/lint/rules.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/lint/rules.k8sVersionMinor=$(minor) -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/chartutil.k8sVersionMinor=$(minor),)
 	@touch $@
 
 $(BIN)/.kind-$(KIND_VERSION):
-	$(call build,$(BIN)/kind,sigs.k8s.io/kind,)
+	$(call build,$(BIN)/kind,sigs.k8s.io/kind,,)
 	@touch $@
 
 $(BIN)/.gotestsum-$(GOTESTSUM_VERSION):
-	$(call build,$(BIN)/gotestsum,gotest.tools/gotestsum,)
+	$(call build,$(BIN)/gotestsum,gotest.tools/gotestsum,,)
 	@touch $@
 
 $(BIN)/.actionlint-$(ACTIONLINT_VERSION):
@@ -462,12 +462,12 @@ $(VULNDB)/index/db.json:
 
 # Its version is in go.mod, so it is rebuilt when that changes.
 $(BIN)/kubectl: tools/kubectl/main.go go.mod
-	$(call build,$@,./tools/kubectl,)
+	$(call build,$@,./tools/kubectl,,)
 
 # Its version is in go.mod too. Unlike Helm 3, it uses the Kubernetes version of the client-go module that it is built
 # with.
 $(BIN)/helm4: go.mod
-	$(call build,$@,helm.sh/helm/v4/cmd/helm,-X helm.sh/helm/v4/internal/version.version=$(call version_of,helm.sh/helm/v4))
+	$(call build,$@,helm.sh/helm/v4/cmd/helm,-X helm.sh/helm/v4/internal/version.version=$(call version_of,helm.sh/helm/v4),)
 
 # It has many dependencies and only `make lint` needs it, so it is not a tool of go.mod.
 $(BIN)/.golangci-lint-$(GOLANGCI_LINT_VERSION):

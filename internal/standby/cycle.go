@@ -15,8 +15,8 @@ type cycle struct {
 	standby, primary observation
 	// ends were read after the observation of the primary.
 	ends map[shardName]ends
-	// distrust says why the entries of the primary's WALs cannot be followed, or is nil.
-	distrust error
+	// unreadableLogs says why the entries of the primary's WALs cannot be followed, or is nil.
+	unreadableLogs error
 	// final is true while clients wait for a promotion. Then there are no pauses and no audits.
 	final bool
 	// closedSince is when such a promotion first found that the primary refuses writes.
@@ -92,7 +92,7 @@ func (c *cycle) begin(ctx context.Context, working map[string]bool) (err error) 
 	if err := c.checkPair(ctx); err != nil {
 		return err
 	}
-	c.distrust = c.pair.distrust
+	c.unreadableLogs = c.pair.unreadableLogs
 	c.queues = map[peerID]func() (map[string]details, error){}
 	for id, peer := range c.primary.Peers {
 		c.queues[id] = sync.OnceValues(func() (map[string]details, error) {

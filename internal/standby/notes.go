@@ -22,7 +22,7 @@ const shortLog = 64
 func (c *cycle) notesOn(copied *collection) notes {
 	config := c.primary.config(copied.name)
 	n := notes{options: &c.Options}
-	n.whyWhole = whyWhole(config, c.distrust, collectionconfig.HidesUnindexed(config), copied.requiresTenant.Load())
+	n.whyWhole = whyWhole(config, c.unreadableLogs, collectionconfig.HidesUnindexed(config), copied.requiresTenant.Load())
 	if copied.name != marks.TokenCollection {
 		n.retainedMiB = collectionconfig.RetainedMiB(config)
 	}

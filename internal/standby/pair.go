@@ -14,8 +14,8 @@ import (
 // pair is what the cycles remember of both clusters as a whole.
 type pair struct {
 	// checked has the serials of the observations that have passed checkPair.
-	checked  [2]uint64
-	distrust error
+	checked        [2]uint64
+	unreadableLogs error
 	// report is the primary's, and objections are those to its collections and declarations.
 	report     Report
 	objections []objection
@@ -82,14 +82,14 @@ func requireFeature(ctx context.Context, standby, primary observation) error {
 // checkLogs finds out whether the entries of the primary's WALs can be followed.
 func (c *cycle) checkLogs(ctx context.Context) error {
 	if features.Changes.Tested(c.primary.versions...) {
-		c.pair.distrust = nil
+		c.pair.unreadableLogs = nil
 		return nil
 	}
 	report, err := features.Load(ctx, c.primary.Leader)
 	if err != nil {
 		return fmt.Errorf("on the primary: %w", err)
 	}
-	c.pair.distrust = report.For(c.primary.versions...).Err(features.Changes)
+	c.pair.unreadableLogs = report.For(c.primary.versions...).Err(features.Changes)
 	return nil
 }
 

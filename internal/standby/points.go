@@ -148,7 +148,7 @@ func (s source) confirm(ctx context.Context, at position) error {
 	if !now.isActive(s.peer, s.name) {
 		return errInactive
 	}
-	if s.cycle.distrust != nil {
+	if s.cycle.unreadableLogs != nil {
 		return nil
 	}
 	return s.continues(ctx, at)

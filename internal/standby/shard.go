@@ -93,18 +93,18 @@ func (j *job) noteHiding() {
 }
 
 func (j *job) followable() bool {
-	return whyWhole(j.onPrimary(), j.cycle.distrust, j.shard.record().Hidden, j.shard.of.requiresTenant.Load()) == ""
+	return whyWhole(j.onPrimary(), j.cycle.unreadableLogs, j.shard.record().Hidden, j.shard.of.requiresTenant.Load()) == ""
 }
 
 func (j *job) showsDeletes() bool {
-	return j.cycle.distrust == nil && !j.shard.record().Hidden && !j.shard.of.requiresTenant.Load()
+	return j.cycle.unreadableLogs == nil && !j.shard.record().Hidden && !j.shard.of.requiresTenant.Load()
 }
 
 // mayHaveChanged is for queues that stand in for logs. They show no write that is still being applied, so a planned promotion
 // takes a snapshot, which waits for that.
 func (j *job) mayHaveChanged() bool {
 	switch {
-	case j.cycle.distrust == nil:
+	case j.cycle.unreadableLogs == nil:
 		return false
 	case j.cycle.final:
 		return !j.shard.record().Copied.After(j.cycle.closedSince)
@@ -137,7 +137,7 @@ func (j *job) activeEnds() ends {
 	found := ends{}
 	for _, peer := range j.primary.active(j.name) {
 		end, known := j.ends[peer]
-		if j.cycle.distrust != nil {
+		if j.cycle.unreadableLogs != nil {
 			queue := j.primary.shard(peer, j.name).Local.Queue
 			end, known = position{CRC: uint32(queue.Length)}, true
 			if queue.Applied != nil {
@@ -153,7 +153,7 @@ func (j *job) activeEnds() ends {
 
 // endsAt returns the recovery point of a copy that has everything up to activeEnds.
 func (j *job) endsAt() time.Time {
-	if j.cycle.distrust != nil {
+	if j.cycle.unreadableLogs != nil {
 		return j.primary.read
 	}
 	return j.primary.at
@@ -169,7 +169,7 @@ func (j *job) advance(to time.Time) {
 			r.Writes = latest(r.Writes, to)
 		}
 		for peer, end := range others {
-			if peer != r.Peer && j.cycle.distrust == nil {
+			if peer != r.Peer && j.cycle.unreadableLogs == nil {
 				r.Logs[peer] = end
 			}
 		}

@@ -37,10 +37,10 @@ func halted(err error) bool {
 }
 
 // whyWhole says why the shards of a collection can never follow a log, or returns "".
-func whyWhole(onPrimary object, distrust error, hidden, requiresTenant bool) string {
+func whyWhole(onPrimary object, unreadableLogs error, hidden, requiresTenant bool) string {
 	switch lossy := collectionconfig.LossyDatatype(onPrimary); {
-	case distrust != nil:
-		return distrust.Error()
+	case unreadableLogs != nil:
+		return unreadableLogs.Error()
 	case hidden:
 		return "prevent_unoptimized hides its new points"
 	case requiresTenant:

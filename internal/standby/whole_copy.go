@@ -184,7 +184,7 @@ func (w wholeCopier) chooseSource(ctx context.Context) (wholeSource, error) {
 // sampleUnlessContinued halts if the source lacks most points of the copy. It returns their sample, or none if the source
 // provably has the history of the copy.
 func (w wholeCopier) sampleUnlessContinued(ctx context.Context, peer peerID) ([]clusterapi.PointID, error) {
-	if at, known := w.shard.record().Logs[peer]; known && w.cycle.distrust == nil && w.source(peer).confirm(ctx, at) == nil {
+	if at, known := w.shard.record().Logs[peer]; known && w.cycle.unreadableLogs == nil && w.source(peer).confirm(ctx, at) == nil {
 		return nil, nil
 	}
 	sample, err := w.target().sample(ctx)

@@ -34,8 +34,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdranttest"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
@@ -496,7 +496,7 @@ func rottenBackup(t *testing.T, r *release) {
 	}, "ShepherdBackupFailed", "ShepherdBackupUnverified", "ShepherdBackupTooOld")
 	r.fires(t, func() {
 		withoutSidecar := func(ctx context.Context, network, address string) (net.Conn, error) {
-			if strings.HasSuffix(address, ":"+wal.Port) {
+			if strings.HasSuffix(address, ":"+ports.WAL) {
 				return nil, errors.New("the port is blocked")
 			}
 			return connect.Dial(ctx, network, address)

@@ -20,6 +20,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/backup/archive"
 	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/busytest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -37,7 +38,7 @@ func withLog(t testing.TB, m *objectstore.MinIO, s servers) (folder, servers) {
 	for _, server := range s.Servers {
 		sidecar := httptest.NewServer(wal.Handler(server.Storage(), func() []string { return []string{apiKey} }))
 		t.Cleanup(sidecar.Close)
-		addresses[server.Name+":"+wal.Port] = sidecar.Listener.Addr().String()
+		addresses[server.Name+":"+ports.WAL] = sidecar.Listener.Addr().String()
 		addresses[server.Name+":6333"] = strings.TrimPrefix(server.URL(), "http://")
 		urls = append(urls, "http://"+server.Name+":6333")
 	}
@@ -179,7 +180,7 @@ func TestALogThatDoesNotContinue(t *testing.T) {
 		s.createSealed(t, 1, 1)
 		away := f
 		away.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-			if strings.HasSuffix(address, wal.Port) {
+			if strings.HasSuffix(address, ports.WAL) {
 				return nil, errors.New("the sidecar is away")
 			}
 			return f.dial(ctx, network, address)

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
 )
 
@@ -80,7 +80,7 @@ func TestALogBeginsUnderTagsAndEdits(t *testing.T) {
 					s.busy().Upsert(t, "words", 0, 10, 16)
 				}
 			}
-			said := f.backUpAmid(t, s, timedWrite{"/partial/create", tagAndEdit("before")}, timedWrite{":" + wal.Port, tagAndEdit("after")})
+			said := f.backUpAmid(t, s, timedWrite{"/partial/create", tagAndEdit("before")}, timedWrite{":" + ports.WAL, tagAndEdit("after")})
 			assert.NotContains(t, said, "has no log")
 			f.requireRestores(t, s, "words")
 			tagAndEdit("later")()
@@ -97,7 +97,7 @@ func TestALogThatEndsBetweenADeleteAndItsRewrite(t *testing.T) {
 	s.createSealed(t, 1, 1)
 	f.works(t, "backup", s.flag)
 	f.backUpAmid(t, s,
-		timedWrite{":" + wal.Port, func() {
+		timedWrite{":" + ports.WAL, func() {
 			s.Call(t, "POST", "/collections/words/points/delete?wait=true", `{"points": `+idsBelow(150)+`}`)
 		}},
 		timedWrite{"/points/scroll", func() { s.busy().Upsert(t, "words", 0, 150, 16) }})

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/backup/catalog"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -176,7 +176,7 @@ func (d *deployment) requireWALIsClosed(t *testing.T) {
 	t.Helper()
 	requireNetworkPolicy(t, d.cluster)
 	pods := d.Pods(t)
-	rest, port := net.JoinHostPort(pods[0].Status.PodIP, "6333"), net.JoinHostPort(pods[0].Status.PodIP, wal.Port)
+	rest, port := net.JoinHostPort(pods[0].Status.PodIP, "6333"), net.JoinHostPort(pods[0].Status.PodIP, ports.WAL)
 	client := k8s.PodOptions{Image: d.cluster.ProbeImage, Labels: map[string]string{"qdrant-client": "true"}}
 	ofClient, err := d.cluster.Reach(t.Context(), d.namespace, client, rest, port)
 	require.NoError(t, err)

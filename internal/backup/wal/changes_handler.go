@@ -10,9 +10,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// ChangesPort is where the sidecar serves ChangesHandler.
-const ChangesPort = "6342"
-
 // ChangesHandler tells the follower of another region which points the WALs on a data volume name. It shows ids and
 // positions, and never a payload or a vector. Callers need one of the API keys, unless keys is nil because the server has none.
 func ChangesHandler(storage string, keys func() []string) http.Handler {

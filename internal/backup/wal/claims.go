@@ -96,16 +96,16 @@ func (c *Claims) add(o operation) {
 	case written != nil && written.refusedWhole(c.schema):
 		c.update(written.ids(), ofNothing) // a replay fails in the same way
 	case o.Upsert != nil:
-		c.fail(o.Upsert.misfit(c.schema))
+		c.fail(o.Upsert.whyRefused(c.schema))
 		c.replace(o.Upsert.ids(), upserted)
 	case o.Delete != nil:
 		c.replace(o.Delete.IDs, deleted)
 	case o.UpdateVectors != nil:
-		c.fail(o.UpdateVectors.misfit(c.schema))
+		c.fail(o.UpdateVectors.whyRefused(c.schema))
 		c.update(o.UpdateVectors.ids(), ofRandomIDs)
 	case o.DeleteVectors != nil:
 		for _, name := range o.DeleteVectors.Names {
-			c.fail(c.schema.misfit(name))
+			c.fail(c.schema.whyRefused(name))
 		}
 		c.update(o.DeleteVectors.Of.Points, ofLaterIDs)
 	case payload != nil:

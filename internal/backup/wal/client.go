@@ -11,6 +11,7 @@ import (
 	"net/url"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 )
 
 // Client asks the sidecars. HTTP adds the API key.
@@ -22,7 +23,7 @@ func (c Client) Fetch(ctx context.Context, server string, r Request) (Span, io.R
 	if err != nil {
 		return Span{}, nil, err
 	}
-	address.Host = net.JoinHostPort(address.Hostname(), Port)
+	address.Host = net.JoinHostPort(address.Hostname(), ports.WAL)
 	address.Path = route
 	act := "reading the WAL at " + address.Host
 	body, _ := json.Marshal(r) // it has only texts and numbers

@@ -12,9 +12,6 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
 
-// Port is where the sidecar serves the WAL.
-const Port = "6340"
-
 // The body of a request is a Request. The answer has the Span in a header, and the archived tail as its body.
 const (
 	route      = "/v1/wal"

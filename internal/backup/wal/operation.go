@@ -69,14 +69,14 @@ func (p *points) ids() []pointID {
 	return ids
 }
 
-// misfit returns why the server has refused one of the vectors, or "".
-func (p *points) misfit(schema Schema) (why string) {
+// whyRefused returns why the server has refused one of the vectors, or "".
+func (p *points) whyRefused(schema Schema) (why string) {
 	for name, shapes := range p.Batch.Vectors {
-		why = cmp.Or(why, schema.misfit(name, shapes...))
+		why = cmp.Or(why, schema.whyRefused(name, shapes...))
 	}
 	for _, point := range p.List {
 		for name, shape := range point.Vectors {
-			why = cmp.Or(why, schema.misfit(name, shape))
+			why = cmp.Or(why, schema.whyRefused(name, shape))
 		}
 	}
 	return why
@@ -115,7 +115,7 @@ type Shape struct {
 	Size          int
 }
 
-func (s Schema) misfit(name string, shapes ...Shape) string {
+func (s Schema) whyRefused(name string, shapes ...Shape) string {
 	want, known := s[name]
 	if !known {
 		return fmt.Sprintf("a client has written to the unknown vector %q", name)

@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"io"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 )
 
 const recordVersion = 1

@@ -2,9 +2,10 @@ package fence
 
 import (
 	"context"
-	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"net"
 	"time"
+
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 )
 
 // probed are the sidecar's for metrics, and the server's for peers. The second one counts while a sidecar restarts, and where a network

@@ -19,7 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/childprocess"
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/wait"
-	"github.com/qdrant-shepherd/shepherd/internal/backup/wal"
+	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
 )
 
@@ -98,7 +98,7 @@ type Pod struct{ REST, Changes string }
 // These match the names of single pods: with any ordinal, and in the upstream of one.
 var (
 	podAddress     = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:6333`)
-	sidecarAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:` + wal.ChangesPort)
+	sidecarAddress = regexp.MustCompile(`q-qdrant-\$ordinal\.\S+:` + ports.Changes)
 	pooledAddress  = regexp.MustCompile(`q-qdrant-(\d+)\.\S+:(\d+) resolve`)
 )
 
@@ -114,7 +114,7 @@ func WithPods(config string, pods ...Pod) string {
 		switch ordinal, _ := strconv.Atoi(parts[1]); {
 		case ordinal >= len(pods):
 			return pods[0].REST + " down"
-		case parts[2] == wal.ChangesPort:
+		case parts[2] == ports.Changes:
 			return pods[ordinal].Changes
 		default:
 			return pods[ordinal].REST
