@@ -41,6 +41,8 @@ func (c comparer) run(ctx context.Context) error {
 	case err == nil:
 	case halted(err), errors.Is(err, clusterapi.ErrLogCut), ctx.Err() != nil:
 		return err
+	case c.cycle.skipsComparisons:
+		return nil // the promotion warns of the shard
 	case c.cycle.final:
 		return fmt.Errorf("comparing it with its new source: %w (%s does without the comparison)", err, replicasFlag)
 	case r.Suspect:
@@ -56,11 +58,12 @@ func (c comparer) run(ctx context.Context) error {
 }
 
 func (c comparer) isDue() bool {
-	switch {
-	case !c.shard.record().Uncompared:
+	switch r := c.shard.record(); {
+	case !r.Uncompared:
 		return false
 	case c.cycle.final:
-		return !c.cycle.skipsComparisons
+		// A suspect copy can lack points that every replica has, which no flag is meant to lose.
+		return !c.cycle.skipsComparisons || r.Suspect
 	}
 	return c.restsIn != c.primary.serial
 }
@@ -181,8 +184,11 @@ func (c comparer) settle(ctx context.Context, asked []clusterapi.PointID, origin
 	return len(wrong) < len(differing), c.mend(ctx, wrong, len(missing(wrong, originals)) > 0)
 }
 
-// unsupported returns those of some points that no other Active replica has as the copy does.
+// unsupported returns those of some points that no other Active replica has as the copy does. One that is away may have all.
 func (c comparer) unsupported(ctx context.Context, ids []clusterapi.PointID, copies []clusterapi.Point) ([]clusterapi.PointID, error) {
+	if len(c.primary.activeButAway(c.name)) > 0 {
+		return nil, nil
+	}
 	ids = slices.Clone(ids)
 	for _, peer := range c.primary.active(c.name) {
 		if peer == c.peer {

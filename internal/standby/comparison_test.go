@@ -139,6 +139,36 @@ func TestADisputedPointStaysUntilTheReplicasAgree(t *testing.T) {
 	})
 }
 
+func TestAPointStaysWhileItsActiveReplicaIsAway(t *testing.T) {
+	t.Parallel()
+	play(t, "", func(s *scene) {
+		s.loseStaleSource(clusterapi.Active)
+		s.from.Peers, s.from.Away[1] = []peerID{2, 3, 1}, true
+		s.Primary = s.from.Client()
+		for range 3 {
+			time.Sleep(time.Second)
+			s.catchUp()
+		}
+		s.requireCopied(1, 2, 3, 4)
+		assert.Equal(s.t, peerID(2), s.stored().Peer)
+
+		s.from.Commit++
+		s.original().Replica(1).State = clusterapi.Dead
+		s.catchUp()
+		s.requireCopied(2, 3, 4, 5)
+	})
+}
+
+func TestARepairArrivesAlthoughReplicasMayDiffer(t *testing.T) {
+	t.Parallel()
+	play(t, "", func(s *scene) {
+		s.loseStaleSource(clusterapi.Partial)
+		s.closeGate()
+		require.NoError(s.t, s.promote(Promotion{AllowDifferingReplicas: true}))
+		s.requireCopied(2, 3, 4, 5)
+	})
+}
+
 func TestHowAPassGoesOnAfterADispute(t *testing.T) {
 	t.Parallel()
 	second, third := new(clusterapi.NumID(2)), new(clusterapi.NumID(3))

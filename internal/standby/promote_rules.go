@@ -49,7 +49,7 @@ func (p Promotion) raisesTerm(phase Phase) bool {
 func (p Promotion) promised(byIDs []string) string {
 	switch {
 	case p.AllowDifferingReplicas:
-		return "those of one replica of each shard"
+		return "those that the log of one replica of each shard has named"
 	case len(byIDs) > 0:
 		return "all that its sources there have. The replicas of " + someOf(byIDs) + " were compared only by their ids"
 	}
