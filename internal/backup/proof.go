@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"time"
 	"cmp"
 	"context"
 	"fmt"
@@ -38,9 +39,10 @@ func (t *taker) checkSingleServer(ctx context.Context, version string) error {
 }
 
 func (t *taker) check(ctx context.Context, server *clusterapi.Client, version string, needed []features.Feature) features.Report {
-	proven := t.base.proof().For(version)
-	if !proven.Has(features.Unknown, needed) {
-		return proven
+	if process, err := server.Process(ctx); err == nil {
+		if proven := t.base.proof(process.Started).For(version); !proven.Has(features.Unknown, needed) {
+			return proven
+		}
 	}
 	t.Log.Info("checking whether incremental backups work with Qdrant " + version)
 	found, err := t.Check(ctx, clusterclient.Peers{Clients: []*clusterapi.Client{server}, Size: 1}, needed)
@@ -50,14 +52,16 @@ func (t *taker) check(ctx context.Context, server *clusterapi.Client, version st
 	return found
 }
 
-// proof has the features that the last backup has used, which it has done only with a proof.
-func (b base) proof() features.Report {
+// proof has the features that the last backup has used since the server has started, which it has done only with a
+// proof. A backup can keep the shards of an earlier run, which another version may have served.
+func (b base) proof(started time.Time) features.Report {
+	recent := slices.DeleteFunc(slices.Clone(b.Snapshots), func(s catalog.Snapshot) bool { return s.Started.Before(started) })
 	report := features.Report{Version: b.Server, Findings: map[string]features.Finding{}}
 	for f, used := range map[features.Feature]func(catalog.Snapshot) bool{
 		features.Incremental: func(s catalog.Snapshot) bool { return len(s.Shared) > 0 },
 		features.Log:         func(s catalog.Snapshot) bool { return s.Cursor != nil && s.Cursor.Position != nil },
 	} {
-		if !b.Full && slices.ContainsFunc(b.Snapshots, used) {
+		if !b.Full && slices.ContainsFunc(recent, used) {
 			report.Findings[f.Name] = features.Finding{Result: features.Works}
 		}
 	}
