@@ -26,8 +26,10 @@ type Findings struct {
 	// Answered is true if the API server has just spoken of all of them, and of the own pod, and the sidecar had the
 	// CPU time to probe them.
 	Answered bool
-	// AllGone is true if none of them can overwrite the writes of the own server: each is gone, or a majority finds it silent.
+	// AllGone is true if all are gone, so that none can overwrite the writes of the own server.
 	AllGone bool
+	// AllSilent is true if a majority of the sidecars finds each silent that is not gone. Those may still run.
+	AllSilent bool
 	// AllDown is true if each that is not gone has a sidecar and no server, as before Kubernetes shows a crash.
 	AllDown bool
 	// Exempt is as in a Case.
@@ -42,14 +44,15 @@ func (f *Fence) Examine(ctx context.Context, ordinals []int) Findings {
 	now := time.Now()
 	old := func(ordinal int) bool { return now.Sub(f.evidence[ordinal].at) > 2*round }
 	found := Findings{Answered: !old(f.options.Ordinal) && !slices.ContainsFunc(ordinals, old), Exempt: f.evidence[f.options.Ordinal].exempt(now)}
+	present := slices.DeleteFunc(slices.Clone(ordinals), func(ordinal int) bool { return f.evidence[ordinal].standing(now) == Gone })
 	var ips []string
-	for _, ordinal := range ordinals {
-		if f.evidence[ordinal].standing(now) != Gone && !slices.Contains(lost, ordinal) {
+	for _, ordinal := range present {
+		if !slices.Contains(lost, ordinal) {
 			ips = append(ips, cmp.Or(f.evidence[ordinal].ip, f.ips[ordinal]))
 		}
 	}
 	f.mu.Unlock()
-	found.AllGone = len(ips) == 0
+	found.AllGone, found.AllSilent = len(present) == 0, len(ips) == 0
 	found.AllDown = !slices.ContainsFunc(ips, func(ip string) bool {
 		began := time.Now()
 		down := f.isDown(ctx, ip)

@@ -77,7 +77,7 @@ func TestExamine(t *testing.T) {
 		"both peers are silent":           {faults{sides: [3]int{1, 0, 0}}, Findings{Answered: true}},
 		"no API server":                   {faults{sides: [3]int{1, 0, 0}, noAPI: true}, Findings{}},
 		"the servers have just crashed":   {faults{noServers: true}, Findings{Answered: true, AllDown: true}},
-		"the sidecars outlive the others": {faults{pod: kube.Pod{Crashing: true}}, Findings{Answered: true, AllGone: true, AllDown: true}},
+		"the sidecars outlive the others": {faults{pod: kube.Pod{Crashing: true}}, Findings{Answered: true, AllGone: true, AllSilent: true, AllDown: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRelease(t, func(r *release) {

@@ -283,8 +283,9 @@ func TestPeersThatAMajorityFindsSilentCountAsGone(t *testing.T) {
 	t.Parallel()
 	withRelease(t, func(r *release) {
 		r.after(round, faults{lost: []int{1}})
-		assert.True(t, r.fences[0].Examine(context.Background(), []int{1}).AllGone)
-		assert.False(t, r.fences[0].Examine(context.Background(), []int{1, 2}).AllGone)
+		assert.True(t, r.fences[0].Examine(context.Background(), []int{1}).AllSilent)
+		assert.False(t, r.fences[0].Examine(context.Background(), []int{1}).AllGone)
+		assert.False(t, r.fences[0].Examine(context.Background(), []int{1, 2}).AllSilent)
 	})
 }
 

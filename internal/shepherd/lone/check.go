@@ -33,7 +33,7 @@ func (w *Watch) check(ctx context.Context, collection string) {
 	if !refused || second.shard != first.shard {
 		return
 	}
-	switch decide(w.standingWith(found.AllGone, found.Exempt)) {
+	switch decide(w.standingWith(found)) {
 	case letRun:
 	case recordOnly:
 		w.recordAll()
@@ -71,14 +71,17 @@ func (w *Watch) isWithoutConsensus(ctx context.Context) bool {
 }
 
 // standingWith also remembers that the server has survived its peers.
-func (w *Watch) standingWith(allGone, exempt bool) standing {
+func (w *Watch) standingWith(found fence.Findings) standing {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if allGone && !w.survivor {
+	if found.AllGone && !w.survivor {
 		w.survivor = true
 		w.requests.Go(w.options.Survives)
 	}
-	s := standing{allGone: allGone, survivor: w.survivor, exempt: exempt}
+	s := standing{allGone: found.AllGone, allSilent: found.AllSilent, survivor: w.survivor, exempt: found.Exempt}
+	if !w.stranded.IsZero() {
+		s.strandedFor = time.Since(w.stranded)
+	}
 	if !w.led.IsZero() {
 		s.ledFor = time.Since(w.led)
 	}

@@ -33,7 +33,10 @@ const (
 type standing struct {
 	// allGone is true if all other peers are gone on which the server lists the shard as Active.
 	allGone bool
-	// survivor is true if they were, since the server has been refusing. ledFor is how long it has known a leader.
+	// allSilent is true if a majority finds those silent. strandedFor is how long the server has been without the consensus.
+	allSilent   bool
+	strandedFor time.Duration
+	// survivor is true if they were gone, since the server has been refusing. ledFor is how long it has known a leader.
 	survivor bool
 	ledFor   time.Duration
 	// exempt is true if an operator has lifted the fence.
@@ -43,9 +46,15 @@ type standing struct {
 // reportsPassIn is longer than the pause after which a server repeats its reports of the replicas that it has given up.
 const reportsPassIn = 15 * time.Second
 
+// electedIn is about two elections, with a tick of 100 ms.
+const electedIn = 10 * time.Second
+
 func decide(s standing) action {
 	switch {
 	case s.allGone: // nobody is left who could overwrite its writes
+		return letRun
+	// A majority of sidecars need not be one of servers. Without that, the silent peers may go on and win.
+	case s.allSilent && s.strandedFor < electedIn:
 		return letRun
 	// Its reports are only in its memory. They make the peers that return recover from it, and a fence would leave them stale.
 	case s.survivor && s.ledFor < reportsPassIn:
@@ -63,7 +72,7 @@ const crashShowsIn = 3 * time.Second
 // patience returns the time between a refusal and the second look.
 func patience(found fence.Findings, withoutConsensus bool) time.Duration {
 	switch {
-	case found.AllGone:
+	case found.AllGone, found.AllSilent:
 		return askEvery
 	case found.AllDown: // it may be the last survivor
 		return crashShowsIn

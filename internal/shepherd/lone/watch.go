@@ -85,6 +85,8 @@ type Watch struct {
 	ended time.Time
 	// led is since when the server knows a leader; zero while it knows none.
 	led time.Time
+	// stranded is since when its reports cannot pass; zero while they can.
+	stranded time.Time
 	// survivor is true from when all other replicas of a refused shard were gone, until no sighting is left.
 	survivor bool
 	// checks counts those that run.
@@ -121,6 +123,12 @@ func (w *Watch) Observe(view clusterapi.Cluster) {
 		w.led = time.Time{}
 	case w.led.IsZero():
 		w.led = now
+	}
+	switch {
+	case !withoutConsensus(view):
+		w.stranded = time.Time{}
+	case w.stranded.IsZero():
+		w.stranded = now
 	}
 	w.view, w.viewed, w.ended = view, now, time.Time{}
 	if len(view.Peers) >= leastActive && withoutConsensus(view) {

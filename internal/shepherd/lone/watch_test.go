@@ -38,7 +38,7 @@ type situation struct {
 	// factor and collections are 2 and 1 by default.
 	factor, collections int
 	// isolated is the other fence.
-	isolated, exempt, mainLoopBlocked, othersGone, othersDown, noAPI bool
+	isolated, exempt, mainLoopBlocked, othersGone, othersSilent, othersDown, noAPI bool
 }
 
 // pod is the server and the fence.
@@ -140,7 +140,7 @@ func (p *pod) Inquire([]int) {}
 
 func (p *pod) Examine(context.Context, []int) fence.Findings {
 	now := p.now()
-	return fence.Findings{Answered: !now.noAPI, AllGone: now.othersGone, AllDown: now.othersGone || now.othersDown, Exempt: now.exempt}
+	return fence.Findings{Answered: !now.noAPI, AllGone: now.othersGone, AllSilent: now.othersSilent, AllDown: now.othersGone || now.othersDown, Exempt: now.exempt}
 }
 
 // logFailure appends what the server logs.
@@ -356,6 +356,22 @@ func TestTheLastSurvivor(t *testing.T) {
 		require.Len(t, p.record(), 1)
 		assert.True(t, p.record()[0].From.Before(began))
 		assert.True(t, p.record()[0].Until.After(began.Add(time.Minute)))
+	})
+}
+
+func TestSilentPeersSpareAServerOnlyUntilItShouldHaveALeader(t *testing.T) {
+	t.Parallel()
+	electing := situation{leaderless: true, refuses: true, othersSilent: true}
+	withPod(t, "an election", func(t *testing.T, p *pod) {
+		p.spend(8*time.Second, electing)
+		p.spend(12*time.Second, situation{refuses: true, othersSilent: true})
+		p.spend(time.Minute, situation{})
+		assert.Zero(t, p.fencedAt)
+	})
+	withPod(t, "too few servers", func(t *testing.T, p *pod) {
+		p.spend(13*time.Second, electing)
+		assert.NotZero(t, p.fencedAt)
+		assert.NotEmpty(t, p.record())
 	})
 }
 
