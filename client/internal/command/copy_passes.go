@@ -38,9 +38,7 @@ func (c *copying) copiesUnchanged() bool {
 
 // findPasses returns nil unless TO is a copy that this command has made of FROM, or is about to make.
 func (c *copying) findPasses(ctx context.Context, s *settings, source *origin) (*passes, error) {
-	isNew := c.to.c == nil
-	mayBeCopy := isNew || c.to.info.Raw.GetConfig().GetMetadata()[metadata.Copy] != nil
-	if !mayBeCopy || !c.copiesUnchanged() || source.lossyDatatype() != "" {
+	if c.target != "" {
 		return nil, nil
 	}
 	aliases, err := source.db.Aliases(ctx)
@@ -49,6 +47,14 @@ func (c *copying) findPasses(ctx context.Context, s *settings, source *origin) (
 	}
 	// The alias of FROM may be the one that moves.
 	from, to := cmp.Or(aliases[source.c.Name()], source.c.Name()), cmp.Or(aliases[c.to.name], c.to.name)
+	if from == to { // each point would be written again, over the changes since it was read
+		return nil, fmt.Errorf("nothing is copied: by an alias, FROM and TO are both collection %s; name another one", to)
+	}
+	isNew := c.to.c == nil
+	mayBeCopy := isNew || c.to.info.Raw.GetConfig().GetMetadata()[metadata.Copy] != nil
+	if !mayBeCopy || !c.copiesUnchanged() || source.lossyDatatype() != "" {
+		return nil, nil
+	}
 	if isNew {
 		return &passes{copying: c, s: s, record: copyRecord{Source: from, Collection: to, Shards: c.shards, Pass: uuid.New().String()}}, nil
 	}
@@ -56,8 +62,6 @@ func (c *copying) findPasses(ctx context.Context, s *settings, source *origin) (
 	switch {
 	case err != nil:
 		return nil, err
-	case from == to:
-		return nil, fmt.Errorf("nothing is copied: FROM and TO are both collection %s, to which an alias has moved", to)
 	case marks.record == nil || marks.record.Source != from:
 		return nil, nil
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"sync/atomic"
 	"encoding/json"
 	"strings"
 	"sync"
@@ -148,6 +149,15 @@ func TestAPassAfterTheSwitchIsRefused(t *testing.T) {
 			assert.False(t, s.has("v2", 4))
 		})
 	}
+}
+
+func TestNoCopyWritesToItsSourceThroughAnAlias(t *testing.T) {
+	s := startCopyScene(t)
+	assert.Empty(t, s.changesOf("v1", func() {
+		for _, line := range []string{"copy docs v1", "copy v1 docs", "copy docs v1 --update", "copy docs v1 --only-missing"} {
+			s.refuses(line, "both collection v1")
+		}
+	}))
 }
 
 func TestARunningPassStops(t *testing.T) {
@@ -391,4 +401,30 @@ func TestAMigrationNoticesALateUpdate(t *testing.T) {
 	late := from.before(afterComparing, func() { from.write("v1", 3) })
 	late.refuses(migrate, "(?s)a writer is still running.*point 3 is changed.*not equal")
 	assert.Contains(t, late.line(migrate), "both sides are equal")
+}
+
+func TestAMigrationNoticesAStateThatTheSourceHadForAMoment(t *testing.T) {
+	from, to := startCopyScene(t), startInProcess(t)
+	migrate := "migrate v1 --delete --yes --to " + to.target
+	set := func(state string) {
+		point := document{ID: vector.Num(3), Vectors: map[string]any{"": []float32{1, 3}}, Payload: map[string]any{"state": state}}
+		assert.NoError(t, from.open("v1").Upsert(t.Context(), point))
+	}
+	// The pass reads the point to write it, and then to check it. The source is read once more after that.
+	var armed atomic.Bool
+	var gets atomic.Int32
+	d := from.desk
+	d.target = forward(t, from.db.Raw().GetConnection(), func(called string) {
+		switch {
+		case !armed.Load():
+		case strings.HasSuffix(called, "Points/Get") && gets.Add(1) == 2: // the first is of the comparison
+			set("locked")
+		case strings.HasSuffix(called, "Points/Scroll") && gets.Load() > 1:
+			set("free")
+		}
+	}, func(*qdrant.CollectionInfo) {})
+	d.line(migrate)
+	set("free")
+	armed.Store(true)
+	d.refuses(migrate, "not equal")
 }

@@ -13,6 +13,10 @@ func (m *migration) verdict(ctx context.Context) (migrationReport, error) {
 	}
 	for _, p := range m.pairs {
 		change, err := p.changeOfSource(ctx, p.compared)
+		if err == nil && change.String() == "" {
+			// The pass may have copied a state that the source has had only for a moment.
+			err = p.recheck(ctx)
+		}
 		if err != nil {
 			return migrationReport{}, fmt.Errorf("reading collection %s once more: %w; run the command again", p.plan.Collection, err)
 		}

@@ -44,7 +44,9 @@ func TestACopyOfAStandbysCollectionIsAnOrdinaryOne(t *testing.T) {
 	for name, threads := range map[string]any{"copied": two, "loaded": two, "earlier": nil, "deferred": nil} {
 		config, _ := s.rest("GET", "/collections/"+name, "")["config"].(map[string]any)
 		optimizers, _ := config["optimizer_config"].(map[string]any)
-		assert.Equal(t, map[string]any{"owner": "search"}, config["metadata"], name)
+		kept, _ := config["metadata"].(map[string]any)
+		delete(kept, "copied_from") // the copy's own record
+		assert.Equal(t, map[string]any{"owner": "search"}, kept, name)
 		assert.Equal(t, threads, optimizers["max_optimization_threads"], name)
 	}
 }
