@@ -62,11 +62,11 @@ func TestPreviousRelease(t *testing.T) {
 // get today's factors, and the earlier ones keep theirs, also on a peer that joins.
 func TestPreviousProductionProfile(t *testing.T) {
 	d := installPreviousProduction(t, lastWithTwoReplicas)
+	requireImages(t, d.cluster, images.Nginx) // before the ledger, because the load of an image can stall the disk
 	d.createWithDefaults(t, "earlier", 2, 1)
 	d.createWithDefaults(t, "ledger", 2, 1)
 	x := d.beginLedgerIn(t, ledger.Config{Collection: "ledger"}, 2)
 
-	requireImages(t, d.cluster, images.Nginx)
 	d.keepsProxy = true // the ledger stays with the servers
 	d.roll(t)
 	x.requireNothingLost(t, 3)

@@ -103,7 +103,7 @@ func upgradeSteps(values preflight.Values, peers int, running servers) (steps []
 		steps = []preflight.Values{withServerTag(values, stepTag), values}
 	}
 	if !alone && serverversion.Before(running.oldest.String(), "1.21") {
-		notes = append(notes, "until all servers run Qdrant 1.21, writes can stall while a restarted pod catches up: see docs/operations/qdrant-version.md")
+		notes = append(notes, "until all servers run Qdrant 1.21, writes can stall while a restarted pod catches up, for over four seconds even under light load: see docs/operations/qdrant-version.md")
 	}
 	return steps, notes
 }
