@@ -79,7 +79,7 @@ func (j Job) plan(ctx context.Context, b catalog.Backup, o RestoreOptions, to de
 // checkObjects notes in a target which of its objects cannot be read.
 func (j Job) checkObjects(ctx context.Context, listed catalog.Pool, t *Target) (err error) {
 	if t.damage = j.Catalog.CheckObjects(listed.Sizes, t.Collection); t.damage != nil {
-		return nil
+		return nil //nolint:nilerr // the damage fails only this collection
 	}
 	t.Archived, err = j.Catalog.FindArchived(ctx, listed, t.pending())
 	if len(t.Archived) > 0 {

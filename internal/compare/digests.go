@@ -51,7 +51,7 @@ func inOrder(text json.RawMessage) []byte {
 	if !slices.Contains(text, '{') {
 		return text
 	}
-	value := jsontext.Value(slices.Clone(text))
+	value := slices.Clone(text)
 	_ = value.Format(jsontext.ReorderRawObjects(true)) // after an error, it is unchanged
 	return value
 }

@@ -149,7 +149,7 @@ func (s source) confirm(ctx context.Context, at position) error {
 		return errInactive
 	}
 	if s.cycle.unreadableLogs != nil {
-		return nil
+		return nil //nolint:nilerr // there is no log to check
 	}
 	return s.continues(ctx, at)
 }

@@ -124,7 +124,7 @@ func (p *proxy) start(nginx string) {
 func (p *proxy) exec(container string, env []string, args ...string) {
 	args = p.inside(append([]string{"unshare", "--mount", "sh", "-c", `mount -n --bind hosts /etc/hosts && mount -n --bind resolv.conf /etc/resolv.conf && exec "$@"`, "sh"}, args...)...)
 	command := exec.Command(args[0], args[1:]...)
-	command.Dir, command.Env = p.home, append(env, "PATH="+os.Getenv("PATH"))
+	command.Dir, command.Env = p.home, append([]string{"PATH=" + os.Getenv("PATH")}, env...)
 	log := filepath.Join(p.home, container+".log")
 	process, err := childprocess.Start(command, childprocess.Files{Log: log})
 	require.NoError(p.t, err)

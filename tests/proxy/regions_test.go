@@ -27,6 +27,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/compare"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/changes"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
@@ -112,7 +113,7 @@ func TestServeAsASidecar(t *testing.T) {
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: settings[4], MinVersion: tls.VersionTLS12}
 	require.True(t, trust.RootCAs.AppendCertsFromPEM(authority))
 	own := clusterapi.NewWithHTTP(settings[3], profile.APIKey, &http.Client{Transport: &http.Transport{TLSClientConfig: trust}})
-	handler := standby.SidecarHandler(settings[1], own, func() []string { return []string{profile.APIKey} })
+	handler := changes.Handler(settings[1], own, func() []string { return []string{profile.APIKey} })
 	server := http.Server{Addr: settings[0], Handler: handler, ReadHeaderTimeout: time.Minute}
 	require.NoError(t, server.ListenAndServeTLS(settings[2]+"/tls.crt", settings[2]+"/tls.key"))
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/apikeys"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/changes"
 	"github.com/qdrant-shepherd/shepherd/internal/standby"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/sidecartest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
@@ -108,7 +109,7 @@ func TestAFollowerReadsThroughTheProxy(t *testing.T) {
 	require.NoError(t, from.Upsert(t.Context(), name, clusterapi.Object{"id": 1, "vector": clusterapi.Object{}}))
 	version, err := to.Version(t.Context())
 	require.NoError(t, err)
-	sidecar := httptest.NewServer(standby.SidecarHandler(primary.Storage(), from, func() []string { return []string{key} }))
+	sidecar := httptest.NewServer(changes.Handler(primary.Storage(), from, func() []string { return []string{key} }))
 	t.Cleanup(sidecar.Close)
 	objects := chart.Render(t, "{proxy: {enabled: true, only: true}, shepherd: {enabled: true, image: {repository: shepherd}}, "+asStandby+"}")
 	pod := profile.Pod{REST: profile.AddressesOf(primary).REST, Changes: sidecar.Listener.Addr().String()}
@@ -161,7 +162,7 @@ func TestTheProxyKeepsItsConnectionsForAFollower(t *testing.T) {
 	const rounds = 20
 	primary := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0]
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: profile.AddressesOf(primary).REST})
-	sidecar := standby.SidecarHandler(primary.Storage(), clusterapi.New(primary.URL(), ""), nil)
+	sidecar := changes.Handler(primary.Storage(), clusterapi.New(primary.URL(), ""), nil)
 	for name, c := range map[string]struct {
 		tag     string
 		ordinal int

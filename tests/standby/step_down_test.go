@@ -51,7 +51,7 @@ func TestAMetricShowsThatAPrimaryWouldNotStepDown(t *testing.T) {
 	}
 	assert.Zero(t, reaches(withKey("wrong")), "with a wrong key")
 	assert.Zero(t, reaches(own.cluster()), "with its own address")
-	assert.EqualValues(t, 1, reaches(withKey("right")))
+	assert.InDelta(t, 1, reaches(withKey("right")), 0)
 
 	other.Kill()
 	require.NoError(t, os.Chtimes(asked, time.Time{}, time.Now().Add(-time.Minute)))

@@ -1,10 +1,11 @@
 package command
 
 import (
-	"sync/atomic"
 	"encoding/json"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -90,7 +91,7 @@ func (s copyScene) changesOf(collection string, run func()) (methods []string) {
 	for _, call := range s.cluster.Calls()[earlier:] {
 		request, named := call.Request.(interface{ GetCollectionName() string })
 		_, method, _ := strings.Cut(call.Method, "/")
-		reads := strings.Contains("Get Scroll Count Query QueryBatch CollectionExists CollectionClusterInfo", method)
+		reads := slices.Contains(strings.Fields("Get Scroll Count Query QueryBatch CollectionExists CollectionClusterInfo"), method)
 		if named && request.GetCollectionName() == collection && !reads {
 			methods = append(methods, call.Method)
 		}

@@ -64,7 +64,7 @@ func TestTheAdvisedCommandGivesAFilterItsHits(t *testing.T) {
 		command := c.advisedCommand("docs", field, filter)
 		assert.NotRegexp(t, `"price"|"meta.year"`, c.status(), "one search and one burst cause no note")
 		series := fmt.Sprintf(`shepherd_missing_payload_index{collection="docs",command=%q,field=%q}`, strings.Join(command, " "), field)
-		assert.EqualValues(t, 1, c.metric(series))
+		assert.InDelta(t, 1, c.metric(series), 0)
 
 		c.release.In = "no\n"
 		assert.Regexp(t, `(?s)can match differently.*Writes wait.*nothing was changed`, c.fails(command...))
@@ -131,5 +131,5 @@ func TestStatusWarnsOfAnAddedIndexUntilItIsDeletedOrAccepted(t *testing.T) {
 	assert.NotContains(t, c.status(), "AddedIndex")
 	described := c.describe("docs")
 	assert.Contains(t, described.Schema, "team")
-	assert.Equal(t, record, collectionconfig.Metadata(described.Config)[marks.AddedIndexes], "the Go client reads it")
+	assert.JSONEq(t, record, fmt.Sprint(collectionconfig.Metadata(described.Config)[marks.AddedIndexes]), "the Go client reads it")
 }

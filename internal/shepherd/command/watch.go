@@ -12,8 +12,8 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/audit"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/certs"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/changes"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/watch"
-	"github.com/qdrant-shepherd/shepherd/internal/standby"
 )
 
 type watchOptions struct {
@@ -92,7 +92,7 @@ func (o *watchOptions) run(ctx context.Context, s *session, _ []string) error {
 	if peers.Keys.Keyless() {
 		keys = nil
 	}
-	c.Changes = standby.SidecarHandler(c.Storage, peers.Client(c.Pod), keys)
+	c.Changes = changes.Handler(c.Storage, peers.Client(c.Pod), keys)
 	if o.auditDirectory != "" {
 		c.Audit = audit.Handler(o.auditDirectory, peers.Keys.Keys)
 	}

@@ -94,12 +94,13 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
 		return refusal{http.StatusBadRequest, "the proxy cannot read the request: " + err.Error()}
 	}
 	c := caller{h.Options, credentials(r.Header)}
-	to, err := c.check(r.Context(), asked, isGRPC(r))
+	ctx := r.Context()
+	to, err := c.check(ctx, asked, isGRPC(r))
 	if err != nil {
 		return err
 	}
 	defer to.close()
-	return forward(w, r, to, func(answer *http.Response) error { return c.hold(r.Context(), asked, to, answer) })
+	return forward(w, r, to, func(answer *http.Response) error { return c.hold(ctx, asked, to, answer) })
 }
 
 // check returns the connection on which a request may be sent.

@@ -10,7 +10,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterclient"
-	"github.com/qdrant-shepherd/shepherd/internal/standby"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/changes"
 )
 
 // Transport has the address of a sidecar by that of its server.
@@ -23,7 +23,7 @@ func Start(t testing.TB, apiKey string, servers ...*qdrantprocess.Server) Transp
 	t.Helper()
 	sidecars := Transport{}
 	for _, server := range servers {
-		sidecar := httptest.NewServer(standby.SidecarHandler(server.Storage(), clusterapi.New(server.URL(), apiKey), nil))
+		sidecar := httptest.NewServer(changes.Handler(server.Storage(), clusterapi.New(server.URL(), apiKey), nil))
 		t.Cleanup(sidecar.Close)
 		sidecars[server.URL()] = sidecar.Listener.Addr().String()
 	}
