@@ -1252,12 +1252,12 @@ proxy:
     # share the places of two.
     # @type: integer|null
     # @min: 1
-    # @max: 100000
+    # @max: 50000
     writes: null
     # -- The same for searches and the other reads of points. null: 250 for each core.
     # @type: integer|null
     # @min: 1
-    # @max: 100000
+    # @max: 50000
     searches: null
     # -- Requests per second from one address.
     # @min: 1
@@ -1267,6 +1267,7 @@ proxy:
     burst: 4000
     # -- Concurrent requests from one address. Each gRPC call counts, also on a shared connection.
     # @min: 1
+    # @max: 65535
     connections: 4000
     # -- Requests per second with the same API key. null: no limit.
     # @type: integer|null

@@ -29,7 +29,7 @@ const (
 	lightRate     = 8
 	// derivedLimits follow that CPU limit.
 	derivedLimits = "resources: {requests: {cpu: 250m}, limits: {cpu: 250m}}"
-	noLimits      = "proxy: {limits: {writes: 100000, searches: 100000, connections: 100000}}"
+	noLimits      = "proxy: {limits: {writes: 50000, searches: 50000, connections: 50000}}"
 )
 
 // overload is a burst of three times what the servers can take, beside a light stream of each kind.

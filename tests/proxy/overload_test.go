@@ -26,6 +26,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/slowtest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/chart"
 )
 
 const (
@@ -110,13 +111,15 @@ func TestEachKindHasItsOwnPlaces(t *testing.T) {
 	for _, full := range []string{aWrite, aSearch} {
 		n := start(t, server, fourPlaces, withKeys)
 		held := n.fill(t, full, key)
+		refuses := func(request string) bool {
+			if strings.Contains(request, " ") {
+				return n.refuses(t, request, key)
+			}
+			return n.refusesCall(t, "/qdrant.Points/"+request)
+		}
 		for kind, requests := range kinds {
 			for _, request := range requests {
-				if strings.Contains(request, " ") {
-					assert.Equal(t, kind == full, n.refuses(t, request, key), "%s beside %s", request, full)
-				} else {
-					assert.Equal(t, kind == full, n.refusesCall(t, "/qdrant.Points/"+request), "%s beside %s", request, full)
-				}
+				assert.Equal(t, kind == full, refuses(request), "%s beside %s", request, full)
 			}
 		}
 		for _, connection := range held {
@@ -233,4 +236,13 @@ func TestTheGoClientAndVectorLoadWaitForAPlace(t *testing.T) {
 	count, err := db.Raw().Count(t.Context(), &qdrant.CountPoints{CollectionName: "c", Exact: new(true)})
 	require.NoError(t, err)
 	assert.EqualValues(t, rows-1, count)
+}
+
+func TestNginxStartsWithTheHighestLimits(t *testing.T) {
+	t.Parallel()
+	n := start(t, serve(t), "limits: {writes: 50000, searches: 50000, connections: 65535}", withKeys)
+	assert.False(t, n.refuses(t, aWrite, key))
+	for _, beyond := range []string{"writes: 50001", "searches: 50001", "connections: 65536"} {
+		assert.ErrorContains(t, chart.RenderErr(t, "proxy: {enabled: true, limits: {"+beyond+"}}"), "maximum")
+	}
 }
