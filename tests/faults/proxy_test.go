@@ -73,7 +73,8 @@ func (r *release) serviceRules() string {
 	rule := func(service string, pods []*pod) string {
 		var choices []string
 		for _, p := range pods {
-			if ip, _ := r.network.names.Load(p.host()); !p.deleted.Load() && !p.fenced() {
+			ip, _ := r.network.names.Load(p.host())
+			if !p.deleted.Load() && !p.fenced() {
 				choices = append(choices, fmt.Sprintf("%d: %s", len(choices), ip))
 			}
 		}

@@ -256,9 +256,10 @@ func (w twin) pointsOf(peer *clusterapi.Client, name string, shard clusterapi.Sh
 			require.NoError(w.t, json.Unmarshal(point.Vector, &stored.vector))
 			points[point.ID.String()] = stored
 		}
-		if request.Offset = page.Next; page.Next == nil {
+		if page.Next == nil {
 			return points
 		}
+		request.Offset = page.Next
 	}
 }
 

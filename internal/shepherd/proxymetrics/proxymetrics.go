@@ -34,6 +34,19 @@ type Options struct {
 // receiveBuffer holds the lines of about a tenth of a second at 50,000 requests per second.
 const receiveBuffer = 4 << 20
 
+func listen(ctx context.Context, options Options) (net.PacketConn, error) {
+	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", options.Listen)
+	if err != nil {
+		return nil, fmt.Errorf("listening for the access log: %w", err)
+	}
+	if udp, is := socket.(*net.UDPConn); is {
+		if err := udp.SetReadBuffer(receiveBuffer); err != nil {
+			options.Log.Warn("the buffer for the access log is small, so requests may be missing in the metrics", "error", err)
+		}
+	}
+	return socket, nil
+}
+
 // Run counts requests until the context ends.
 func Run(ctx context.Context, options Options) error {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -68,16 +81,11 @@ func Run(ctx context.Context, options Options) error {
 		}
 	}
 
-	socket, err := new(net.ListenConfig).ListenPacket(ctx, "udp", options.Listen)
+	socket, err := listen(ctx, options)
 	if err != nil {
-		return fmt.Errorf("listening for the access log: %w", err)
+		return err
 	}
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	if udp, is := socket.(*net.UDPConn); is {
-		if err := udp.SetReadBuffer(receiveBuffer); err != nil {
-			options.Log.Warn("the buffer for the access log is small, so requests may be missing in the metrics", "error", err)
-		}
-	}
 	line := make([]byte, 2048) // nginx sends no more
 	for {
 		n, _, err := socket.ReadFrom(line)
