@@ -94,6 +94,8 @@ func within(value any, bound float64) bool {
 // inLists reports whether a path leads through all elements of a list.
 func inLists(field string) bool { return strings.Contains(field, "[]") }
 
+const twoBounds = "A range with both gt and gte ignores gte, and one with both lt and lte ignores lte, so it can match more."
+
 // differences says what can match differently once a field has an index.
 func differences(field, indexType string) (all []string) {
 	if inLists(field) {
@@ -104,9 +106,9 @@ func differences(field, indexType string) (all []string) {
 	case "integer":
 		all = append(all, "A match of 3 also finds a later 3.0.")
 	case "float":
-		all = append(all, "A range of dates compares the numbers as microseconds since 1970. It matched no number before.")
+		all = append(all, "A range of dates compares the numbers as microseconds since 1970. It matched no number before.", twoBounds)
 	case "datetime":
-		all = append(all, "A range of numbers compares the dates as microseconds since 1970. It matched no date before.")
+		all = append(all, "A range of numbers compares the dates as microseconds since 1970. It matched no date before.", twoBounds)
 	case "text":
 		all = append(all, "A match of a text finds the words of the index's tokenizer.")
 	}

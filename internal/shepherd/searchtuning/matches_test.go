@@ -32,6 +32,7 @@ var conditions = strings.Split(`"match": {"value": "a"}; "match": {"value": ""};
 	`"match": {"except": []}; "match": {"text": "b"}; "match": {"text_any": "A c"}; "match": {"phrase": "A b"}; "match": {"prefix": "A"}; `+
 	`"range": {"gt": 3}; "range": {"gte": 0, "lt": 9.5}; "range": {"lte": 0}; "range": {"gt": 9007199254740992}; "range": {"gte": "2019-01-01"}; `+
 	`"range": {"lt": "2020-01-01T09:00:00Z"}; "range": {"gt": 3, "gte": -9}; "range": {"gt": "2020-06-01", "gte": "2010-01-01"}; `+
+	`"range": {"gt": -9, "gte": 4}; "range": {"lt": 99, "lte": 0}; "range": {"gt": "2010-01-01", "gte": "2020-06-01"}; `+
 	`"geo_radius": {"center": {"lat": 52, "lon": 13}, "radius": 100000}; `+
 	`"values_count": {"gt": 1}; "values_count": {"lt": 1}; "is_empty": true; "is_empty": false; "is_null": true; "is_null": false`, "; ")
 
@@ -105,8 +106,8 @@ func TestAnIndexThatFitsChangesNoSimpleMatch(t *testing.T) {
 
 // toldDifferences match the filters that the command and the manual name for each type.
 var toldDifferences = map[string][]string{
-	"float":    {`"range": \{"\w+": "`},
-	"datetime": {`"range": \{"\w+": \d`},
+	"float":    {`"range": \{"\w+": "`, `"gt": -9, "gte"`, `"lt": 99, "lte"`},
+	"datetime": {`"range": \{"\w+": -?\d`, `"gt": "2010-01-01", "gte"`},
 	"text":     {`"match": \{"(text|phrase)`},
 }
 
