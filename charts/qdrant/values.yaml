@@ -580,9 +580,9 @@ performance:
   # @min: 1
   searchTimeoutSec: null
   # -- Maximum number of concurrent automatic shard transfers to a peer, in each collection.
-  # Beside a dead peer each transfer is slow, and a shard takes no writes until it has ended.
+  # With more than one, Qdrant 1.21.0 can leave a small replica empty and Active until tend has repaired it.
   # @type: integer|null
-  # @default: 4 with several peers; the server's own is 1
+  # @default: the server's, 1
   # @min: 1
   incomingShardTransfersLimit: null
   # -- Maximum number of concurrent automatic shard transfers from a peer, in each collection.

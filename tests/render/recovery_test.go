@@ -15,3 +15,10 @@ func TestTheServerRecoversItsReplicasWhateverAReleaseHasStored(t *testing.T) {
 	assert.Nil(t, env(o.Server(t), "QDRANT__STORAGE__PERFORMANCE__INCOMING_SHARD_TRANSFERS_LIMIT"))
 	assert.Contains(t, o.ConfigMap(t, "q-qdrant").Data["production.yaml"], "incoming_shard_transfers_limit: 2")
 }
+
+// Several at once let a receiver erase a copy that has just arrived: see docs/operations/recovery.md.
+func TestReplicasRecoverOneAtATime(t *testing.T) {
+	t.Parallel()
+	o := chart.Render(t, "", chart.Scenario("values-prod.yaml"))
+	assert.NotContains(t, o.ConfigMap(t, "q-qdrant").Data["production.yaml"], "shard_transfers_limit")
+}

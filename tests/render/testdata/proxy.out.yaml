@@ -59,10 +59,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -1097,7 +1095,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8519953f0946630b0881c1f5a231455b11aaf456665edcc2b8a5d5f54777bb25
+        checksum/config: 7995eda22f120b16323f6ca0dbd446ba5b4a78a8e11d968a4bf59e1f197a0ccb
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -59,10 +59,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -462,7 +460,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 7ea2d1e7772fde22aa05e73dcb15142a6560ba4d1ed712ba3b80f0542b43e490
+        checksum/config: afe222c2f127e536494646c1e148e84caf381d3e8754249710e13d9a7b5e54e4
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

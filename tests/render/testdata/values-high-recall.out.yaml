@@ -60,10 +60,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -461,7 +459,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 759c5443c07ec753430c93f33ad908867a890f3f9d6de8d27f931d201df8c274
+        checksum/config: 6622ae57c5222ab5a1973f0710b20224449e58eb4909637bd2d0bc1f7907b92e
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -67,10 +67,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -468,7 +466,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 34a2ef985f739e32045e274c94db19e6c5588525e393c51344a321fd839152e0
+        checksum/config: 298d32e9053a276a0ae7ed7c2e188ae88030e4b0f90551d76bf9fcaebe9d3a39
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -59,10 +59,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 0
         optimizer_cpu_budget: 0
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -465,7 +463,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: a20efb228c310efdce8fb981eda0fd37e5c7a9e2e36c573d01b69dcd8c5eb453
+        checksum/config: 03bda31e4f5708cc9bf3af305f60605be9619745fa598dc40a40b08f3c8a04f8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -83,10 +83,8 @@ data:
         vacuum_min_vector_number: 1000
       performance:
         async_scorer: false
-        incoming_shard_transfers_limit: 4
         max_search_threads: 8
         optimizer_cpu_budget: -2
-        outgoing_shard_transfers_limit: 4
       snapshots_path: /qdrant/snapshots
       storage_path: /qdrant/storage
       wal:
@@ -4466,7 +4464,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: e4be93a0d5f47f6829fb8810b4dd71a321587bf1d7f355052a8dea90f80d13f0
+        checksum/config: 8b0d4cbf75772a53f91207a2936fef53f39301cc5f529ac3a8a9ddac4c50cf09
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false

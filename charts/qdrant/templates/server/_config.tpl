@@ -124,7 +124,6 @@ SIGINT, such a connection would delay each stop by 30 seconds.
 {{- $tick := $v.cluster.tickPeriodMs | default 100 | int -}}
 {{- $messageTicks := lt $tick 100 | ternary (div (add 999 $tick) $tick) nil -}}
 {{- $peered := include "qdrant.mayHavePeers" . | empty | not -}}
-{{- $transfers := $peered | ternary 4 nil -}}
 {{- $rows := list
   (list "log_level" $v.logging.level)
   (list "logger.format" $v.logging.format)
@@ -166,8 +165,8 @@ SIGINT, such a connection would delay each stop by 30 seconds.
   (list "storage.performance.optimizer_cpu_budget" $v.performance.optimizerCpuBudget)
   (list "storage.performance.update_rate_limit" $v.performance.updateRateLimit)
   (list "storage.performance.search_timeout_sec" $v.performance.searchTimeoutSec)
-  (list "storage.performance.incoming_shard_transfers_limit" ($v.performance.incomingShardTransfersLimit | default $transfers))
-  (list "storage.performance.outgoing_shard_transfers_limit" ($v.performance.outgoingShardTransfersLimit | default $transfers))
+  (list "storage.performance.incoming_shard_transfers_limit" $v.performance.incomingShardTransfersLimit)
+  (list "storage.performance.outgoing_shard_transfers_limit" $v.performance.outgoingShardTransfersLimit)
   (list "storage.performance.async_scorer" $v.performance.asyncScorer)
   (list "storage.performance.io_uring" $v.performance.ioUring)
   (list "storage.update_queue_size" $v.performance.updateQueueSize)
