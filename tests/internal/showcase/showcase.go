@@ -97,6 +97,11 @@ func (s Server) Read(t *testing.T, name string) map[string]any {
 	delete(config.Child("params"), "replication_factor")
 	delete(config.Child("params"), "write_consistency_factor")
 	delete(config.Child("metadata"), marks.Origin)
+	// tend limits the fan-out at a time of its own. The collection tuned has another limit, which stays.
+	if params := config.Child("params"); params["read_fan_out_factor"] == json.Number("0") {
+		delete(params, "read_fan_out_factor")
+		delete(params, "read_fan_out_delay_ms")
+	}
 	// No request removes these two once they are set. They mean the same as none.
 	if len(config.Child("metadata")) == 0 {
 		delete(config, "metadata")
