@@ -135,7 +135,10 @@ func TestTheManualChangesTheShards(t *testing.T) {
 	slowtest.Skip(t)
 	r := startRelease(t)
 	page := r.openPage(t)
-	require.NoError(t, r.to.Raw().CreateCollection(t.Context(), ledger.Collection("products_v1", 3, 3, 2)))
+	source := ledger.Collection("products_v1", 3, 3, 2)
+	// With the ledger's own threshold, the source is optimized without a pause, and leaves the copy no CPU for its graphs.
+	source.OptimizersConfig.IndexingThreshold = new(uint64(20))
+	require.NoError(t, r.to.Raw().CreateCollection(t.Context(), source))
 	r.atRelease("PUT", "products_v1/index?wait=true", `{"field_name": "user", "field_schema": "integer"}`)
 	page.Type(t, `for n in $(seq 3000); do
 		echo "{\"id\": $n, \"user\": $n, \"vector\": [$RANDOM$(for _ in {2..16}; do echo -n ", $RANDOM"; done)]}"
