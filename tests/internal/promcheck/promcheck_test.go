@@ -73,7 +73,7 @@ func TestSelectorsHaveThePlaceholders(t *testing.T) {
 		"shepherd.yaml":   regexp.MustCompile(`^(shepherd_[a-z_]+|up)\{.*job="shepherd"`),
 		"standby.yaml":    regexp.MustCompile(`^shepherd_standby_\w+\{.*job="shepherd"`),
 		"slo.yaml":        regexp.MustCompile(`^shepherd_slo[\w:]+\{.*job="shepherd"`),
-		"proxy.yaml":      regexp.MustCompile(`^(shepherd_proxy_[a-z_]+|up)\{.*job="shepherd"`),
+		"proxy.yaml":      regexp.MustCompile(`^(shepherd_proxy_[a-z_]+|shepherd_standby_reaches_other_region|up)\{.*job="shepherd"`),
 	}
 	for _, file := range ruleFiles(t) {
 		placeholder := placeholders[filepath.Base(file)]
