@@ -213,7 +213,8 @@ func BenchmarkOverload(b *testing.B) {
 	}{
 		{"plain", overload{plain: true}},
 		{"derived", overload{values: derivedLimits}},
-		{"production", overload{}},
+		{"production", overload{cores: 2}},
+		{"too-high", overload{}},
 	}
 	for _, c := range []calls{{batch: 1}, {batch: 1, grpc: true}, {search: true}, {search: true, grpc: true}, {batch: 100, grpc: true}} {
 		for _, release := range releases {
