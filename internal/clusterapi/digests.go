@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// DigestsPath is a route of the sidecar, like those in log.go. Package standby serves it.
+// DigestsPath is a route of the sidecar, like those in log.go. Package shepherd/changes serves it.
 const DigestsPath = "/changes/digests"
 
 // DigestRange names the points of a replica from an id on. Offset is nil for the first one.
