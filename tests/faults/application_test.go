@@ -176,15 +176,20 @@ func (a *application) delete(collection string, which *qdrant.PointsSelector) {
 	a.send("a delete", func(ctx context.Context, c *qdrant.Client) error { return completed(c.Delete(ctx, request)) })
 }
 
+// tagMany is an update of which the receiver of a stream misses a part.
+func (a *application) tagMany(collection string) {
+	tag := map[string]any{fmt.Sprint("tag", a.IntN(20)): a.writes}
+	a.setPayload(collection, qdrant.NewPointsSelector(a.some(200, untouched, undeleted)...), tag)
+}
+
 // step makes one write, and one search in each collection.
 func (a *application) step(written string, searched ...string) {
 	switch a.IntN(6) {
 	case 0:
 		a.highest += 5
 		a.upsert(written, append(a.some(5, a.highest-5, a.highest), a.some(10, undeleted, a.highest-5)...))
-	case 1, 2: // The receiver of a stream misses a part of such an update.
-		tag := map[string]any{fmt.Sprint("tag", a.IntN(20)): a.writes}
-		a.setPayload(written, qdrant.NewPointsSelector(a.some(200, untouched, undeleted)...), tag)
+	case 1, 2:
+		a.tagMany(written)
 	case 3:
 		a.setPayload(written, a.among(a.some(40, untouched, a.highest)), map[string]any{"mixed": oneOf[any](a.Rand, 3.0, "a", nil)})
 	case 4:
@@ -200,6 +205,7 @@ func (a *application) step(written string, searched ...string) {
 
 // until goes on writing and searching until something has happened.
 func (a *application) until(what string, happened func() bool) {
+	a.t.Logf("after %d requests, waiting for %s", a.writes, what)
 	poll.EventuallyTrue(a.t, what, func() bool {
 		for range 3 {
 			a.step("docs", "docs", "idle")

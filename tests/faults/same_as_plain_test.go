@@ -127,7 +127,9 @@ func (w twin) startProbe() {
 		code, _, said := w.shepherd.RunWith(w.t.Context(), w.dial, "slo", "-f", file, "--url", w.pods[0].URL(), "--metrics-listen", address)
 		assert.Zero(w.t, code, said)
 	})
-	w.app.until("the searches of the probe", func() bool { return resttest.Metric(w.t, address, "shepherd_slo_exact_bytes_total") > 0 })
+	w.app.until("the searches of the probe", func() bool {
+		return resttest.Metric(w.t, address, `shepherd_slo_exact_bytes_total{collection="docs"}`) > 0
+	})
 }
 
 // beside runs a command while the application goes on.
@@ -177,7 +179,9 @@ func TestNothingThatShepherdDoesUnaskedChangesAPointOrAnAnswer(t *testing.T) {
 	// A stream to that pod lasts long enough for the application's updates to fall into it.
 	run(t, "", "tc", "qdisc", "add", "dev", late.link, "root", "tbf", "rate", "1mbit", "burst", "16kb", "latency", "200ms")
 	w.startTend()
-	w.app.until("a move, and the repair of a receiver", func() bool {
+	// Writes wait for the batches of a stream, so only a few fall into one, and each must be of the kind that it misses.
+	poll.EventuallyTrue(t, "a move, and the repair of a receiver", func() bool {
+		w.app.tagMany("docs")
 		return resttest.Metric(t, w.tendMetrics, `shepherd_comparisons_total{result="different"}`) > 0 && resttest.Metric(t, w.tendMetrics, "shepherd_points_moved_total") > 0
 	})
 	run(t, "", "tc", "qdisc", "del", "dev", late.link, "root")
