@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
@@ -90,7 +91,7 @@ func (o *Observer) Observe(ctx context.Context, targets []Target) (ClusterState,
 		if view.Err != nil || view.silence() != "" {
 			return
 		}
-		view.State, view.StateErr = o.report(ctx, target)
+		view.State, view.StateErr = o.report(ctx, target, view.Cluster)
 		reports.add(*view)
 		view.State.Collections = nil
 	})
@@ -103,7 +104,7 @@ func (o *Observer) Observe(ctx context.Context, targets []Target) (ClusterState,
 var errLate = fmt.Errorf("its report has not come yet: %w", context.DeadlineExceeded)
 
 // report returns what a target reports of its shards, if that comes in time.
-func (o *Observer) report(ctx context.Context, target Target) (clusterapi.State, error) {
+func (o *Observer) report(ctx context.Context, target Target, view clusterapi.Cluster) (clusterapi.State, error) {
 	if o.isLate(target.Pod) {
 		return clusterapi.State{}, errLate
 	}
@@ -116,6 +117,9 @@ func (o *Observer) report(ctx context.Context, target Target) (clusterapi.State,
 		defer close(done)
 		ctx, cancel := context.WithTimeout(ctx, reportFor)
 		defer cancel()
+		if view.Raft.PendingOperations > 0 {
+			awaitApplied(ctx, target.Reader, o.patience(view.PeerID))
+		}
 		state, err := target.Reader.State(ctx)
 		state.Collections = marks.WithoutScratch(state.Collections)
 		answers <- answer{state, err}
@@ -134,6 +138,27 @@ func (o *Observer) report(ctx context.Context, target Target) (clusterapi.State,
 		o.late[target.Pod] = done
 		return clusterapi.State{}, errLate
 	}
+}
+
+// awaitApplied keeps the telemetry away from a server whose consensus waits for a shard's lock, which a forwarded write with an
+// ordering holds. The telemetry would wait behind it with a second lock, which a transfer and then that write need, so that all
+// stand still for a minute (lib/collection/src/shards/replica_set/telemetry.rs).
+func awaitApplied(ctx context.Context, reader Reader, most time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	for wait.Sleep(ctx, 100*time.Millisecond) == nil {
+		if view, err := reader.Cluster(ctx); err != nil || view.Raft.PendingOperations == 0 {
+			return
+		}
+	}
+}
+
+// patience returns how long a report waits for pending operations. That outlasts a look only while the last report is recent,
+// because a consensus that stays behind must not blind shepherd.
+func (o *Observer) patience(peer clusterapi.PeerID) time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return max(o.Timeout/3, reportFor/2-time.Since(o.reports[peer].at))
 }
 
 // isLate reports whether a request for the pod's report is still under way.

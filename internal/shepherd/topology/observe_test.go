@@ -228,3 +228,59 @@ func TestCauseOf(t *testing.T) {
 		assert.Equal(t, test.want, CauseOf(fmt.Errorf("reading the cluster: %w", test.err)), "%v", test.err)
 	}
 }
+
+// applying is a peer whose consensus has a pending operation until some time.
+type applying struct {
+	View
+	until time.Time
+	asked *time.Time
+}
+
+func (a applying) Cluster(context.Context) (clusterapi.Cluster, error) {
+	view := a.View.Cluster
+	if time.Now().Before(a.until) {
+		view.Raft.PendingOperations = 1
+	}
+	return view, nil
+}
+
+func (a applying) State(context.Context) (clusterapi.State, error) {
+	*a.asked = time.Now()
+	return a.View.State, nil
+}
+
+func TestTheTelemetryWaitsBrieflyForPendingOperations(t *testing.T) {
+	t.Parallel()
+	for pending, waits := range map[time.Duration]time.Duration{0: 0, 400 * time.Millisecond: 400 * time.Millisecond, time.Hour: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], until: began.Add(pending), asked: new(time.Time)}
+			p, _ := Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}}, 3*time.Second)
+			assert.Equal(t, waits, peer.asked.Sub(began))
+			assert.True(t, p.Members[0].Reported)
+		})
+	}
+}
+
+func TestARecentReportStandsInWhileOperationsArePending(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began, o := time.Now(), &Observer{Timeout: 3 * time.Second}
+		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], asked: new(time.Time)}
+		look := func() Member {
+			p, _ := o.Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}})
+			return p.Members[0]
+		}
+		look()
+		peer.until = began.Add(time.Hour)
+		m := look()
+		assert.True(t, m.Answers && !m.Reported)
+		assert.Equal(t, began, m.ReportedAt)
+		time.Sleep(10 * time.Second)
+		synctest.Wait()
+		assert.Equal(t, began, *peer.asked)
+
+		time.Sleep(5 * time.Second)
+		assert.True(t, look().Reported, "a consensus that stays behind")
+	})
+}
