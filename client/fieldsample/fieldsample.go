@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 )
 
 // Condition is one of a filter of Qdrant's REST API.
@@ -22,8 +24,9 @@ var shares = []float64{0.05, 0.1, 0.2}
 // An integer index gets matches, so pass float for one that has only ranges.
 func Conditions(field, indexType string, payloads []map[string]any) []Condition {
 	var values []any
+	path := payloadpath.Parse(field)
 	for _, payload := range payloads {
-		values = append(values, Values(payload, field)...)
+		values = append(values, Elements(path.Values(payload))...)
 	}
 	switch indexType {
 	case "float":
