@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/qdrant-shepherd/shepherd/client/fieldsample"
+	"github.com/qdrant-shepherd/shepherd/client/payloadpath"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
@@ -121,13 +122,13 @@ func (m meter) withoutCommon(ctx context.Context, all []fieldsample.Condition) (
 
 // sampleConditions takes the type of the index of each field.
 func (m meter) sampleConditions(ctx context.Context, types map[string]string) (conditions []fieldsample.Condition, err error) {
-	var roots []string
+	var selectors []string
 	fields := slices.Sorted(maps.Keys(types))
 	for _, field := range fields {
-		roots = append(roots, fieldsample.Root(field))
+		selectors = append(selectors, payloadpath.Parse(field).Selector())
 	}
 	hits, err := m.peer.Query(ctx, m.name, clusterapi.Object{
-		"query": clusterapi.Object{"sample": "random"}, "with_payload": roots,
+		"query": clusterapi.Object{"sample": "random"}, "with_payload": selectors,
 		"limit": collectionconfig.StrictMode(m.described.Config).MostIDs(sampledPayloads),
 	})
 	if err != nil {
