@@ -188,7 +188,8 @@ func TestNothingThatShepherdDoesUnaskedChangesAPointOrAnAnswer(t *testing.T) {
 	w.startProbe()
 	w.provokeTuning()
 	w.provokeRecovery()
-	assert.Contains(t, w.beside("check", "--features"), "works")
+	// On few cores, the application would keep the only optimizer busy, which the check needs.
+	assert.Contains(t, w.command("check", "--features"), "works")
 	w.beside(append([]string{"backup", "--encrypt=false"}, w.startStore()...)...)
 	w.awaitStatus("nothing to do")
 	w.requireSameAsPlain(200)
