@@ -30,6 +30,8 @@ func (m move) configOf(collection string) *qdrant.CollectionConfig {
 	info, err := m.to.Raw().GetCollectionInfo(m.Context(), collection)
 	require.NoError(m, err)
 	info.Config.Metadata = nil
+	// The client limits the fan-out at once, and tend, which does not run here, does so for other collections.
+	info.Config.Params.ReadFanOutFactor, info.Config.Params.ReadFanOutDelayMs = nil, nil
 	return info.GetConfig()
 }
 
