@@ -6,11 +6,13 @@ directory=${1:?usage: clients.sh DIRECTORY CACHE} prefix=${2:?}/.clients
 page=$(dirname "$0")/../docs/connect.md
 read -r -a for_python < <(sed -n 's/^pip install //p' "$page")
 read -r -a for_node < <(sed -n 's/^npm install //p' "$page")
-wanted="${for_python[*]} ${for_node[*]}"
+# LangChain needs orjson, which has no build for a later Python.
+interpreters=("python=$(<"$(dirname "$0")/../.python-version")" nodejs=26)
+wanted="${interpreters[*]} ${for_python[*]} ${for_node[*]}"
 
 if ! grep -qsxF "$wanted" "$prefix/installed"; then
   conda=$(command -v micromamba || command -v conda) || { echo "cannot install $wanted: install micromamba or conda" >&2; exit 1; }
-  "$conda" create --yes --quiet --prefix "$prefix" --channel conda-forge --override-channels python=3.12 pip nodejs=22
+  "$conda" create --yes --quiet --prefix "$prefix" --channel conda-forge --override-channels pip "${interpreters[@]}"
   "$prefix/bin/python" -m pip install --quiet --no-compile "${for_python[@]}"
   PATH=$prefix/bin:$PATH npm install --prefix "$prefix" --ignore-scripts --no-audit --no-fund --loglevel error "${for_node[@]}"
   echo "$wanted" >"$prefix/installed"
