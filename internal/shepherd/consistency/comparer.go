@@ -132,7 +132,7 @@ func (c *Comparer) Reconcile(ctx context.Context, s State, o Observation) State 
 		case s.obsolete(p, r.job):
 			r.cancel()
 		// Only a later picture shows that the replicas were Active to the end.
-		case !r.endedBefore(o.Began):
+		case !r.endedBefore(o.Began) || p.Recalled:
 			continue
 		case r.possible(p):
 			s = s.conclude(p, r.job, r.result, c.settings.Repair)

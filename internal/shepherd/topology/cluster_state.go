@@ -24,6 +24,8 @@ type ClusterState struct {
 	// Unreported is true if peers answer, but none of them reports its shards. Then Collections is empty, which says
 	// nothing about the data.
 	Unreported bool
+	// Recalled is true if none reports them, and Collections are those of an earlier look instead.
+	Recalled bool
 }
 
 // Doubt is a disagreement of the answering peers.

@@ -45,6 +45,9 @@ const remembers = 2 * time.Minute
 // waited for outside the looks, which would otherwise all last that long.
 const reportFor = 30 * time.Second
 
+// askEvery is how often a peer is asked whether it has applied its pending operations.
+const askEvery = 100 * time.Millisecond
+
 // Observer observes a cluster again and again. It remembers the last report of each peer. The zero value with a Timeout
 // is ready for use.
 type Observer struct {
@@ -72,26 +75,29 @@ func Observe(ctx context.Context, targets []Target, timeout time.Duration) (Clus
 //
 // A request for a report that takes longer than the look goes on until the context ends, or for half a minute.
 func (o *Observer) Observe(ctx context.Context, targets []Target) (ClusterState, []View) {
-	views := make([]View, len(targets))
-	each := func(ask func(target Target, view *View)) {
+	views, took, began := make([]View, len(targets)), make([]time.Duration, len(targets)), time.Now()
+	each := func(ask func(i int, target Target, view *View)) {
 		var asking sync.WaitGroup
 		for i, target := range targets {
-			asking.Go(func() { ask(target, &views[i]) })
+			asking.Go(func() { ask(i, target, &views[i]) })
 		}
 		asking.Wait()
 	}
-	each(func(target Target, view *View) {
+	each(func(i int, target Target, view *View) {
 		ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 		defer cancel()
 		view.Pod, view.Ordinal = target.Pod, target.Ordinal
 		view.Cluster, view.Err = target.Reader.Cluster(ctx)
+		took[i] = time.Since(began)
 	})
 	reports := newMerger(views)
-	each(func(target Target, view *View) {
+	each(func(i int, target Target, view *View) {
 		if view.Err != nil || view.silence() != "" {
 			return
 		}
-		view.State, view.StateErr = o.report(ctx, target, view.Cluster)
+		// After the wait for a slow target, the answer of a quick one no longer says what is pending.
+		outdated := time.Since(began)-took[i] > max(askEvery, took[i])
+		view.State, view.StateErr = o.report(ctx, target, view.Cluster.PeerID, outdated || view.Cluster.Raft.PendingOperations > 0)
 		reports.add(*view)
 		view.State.Collections = nil
 	})
@@ -104,7 +110,7 @@ func (o *Observer) Observe(ctx context.Context, targets []Target) (ClusterState,
 var errLate = fmt.Errorf("its report has not come yet: %w", context.DeadlineExceeded)
 
 // report returns what a target reports of its shards, if that comes in time.
-func (o *Observer) report(ctx context.Context, target Target, view clusterapi.Cluster) (clusterapi.State, error) {
+func (o *Observer) report(ctx context.Context, target Target, peer clusterapi.PeerID, mayBeApplying bool) (clusterapi.State, error) {
 	if o.isLate(target.Pod) {
 		return clusterapi.State{}, errLate
 	}
@@ -117,8 +123,8 @@ func (o *Observer) report(ctx context.Context, target Target, view clusterapi.Cl
 		defer close(done)
 		ctx, cancel := context.WithTimeout(ctx, reportFor)
 		defer cancel()
-		if view.Raft.PendingOperations > 0 {
-			awaitApplied(ctx, target.Reader, o.patience(view.PeerID))
+		if mayBeApplying {
+			awaitApplied(ctx, target.Reader, o.patience(peer))
 		}
 		state, err := target.Reader.State(ctx)
 		state.Collections = marks.WithoutScratch(state.Collections)
@@ -146,8 +152,8 @@ func (o *Observer) report(ctx context.Context, target Target, view clusterapi.Cl
 func awaitApplied(ctx context.Context, reader Reader, most time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
-	for wait.Sleep(ctx, 100*time.Millisecond) == nil {
-		if view, err := reader.Cluster(ctx); err != nil || view.Raft.PendingOperations == 0 {
+	for {
+		if view, err := reader.Cluster(ctx); err != nil || view.Raft.PendingOperations == 0 || wait.Sleep(ctx, askEvery) != nil {
 			return
 		}
 	}
@@ -197,7 +203,7 @@ func (o *Observer) recall(p ClusterState, now map[clusterapi.PeerID]report) Clus
 	}
 	o.reports = reports
 	if p.Unreported && !o.last.At.IsZero() && p.At.Sub(o.last.At) <= remembers {
-		p.Unreported, p.Collections = false, copyCollections(o.last.Collections)
+		p.Unreported, p.Recalled, p.Collections = false, true, copyCollections(o.last.Collections)
 		for _, c := range p.Collections {
 			for i := range c.Shards {
 				c.Shards[i].Agreed = false

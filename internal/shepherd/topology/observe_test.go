@@ -176,6 +176,7 @@ func TestNobodyReports(t *testing.T) {
 
 		p, _ := o.Observe(t.Context(), cluster.targets())
 		assert.False(t, p.Unreported)
+		assert.True(t, p.Recalled)
 		require.Len(t, p.Collections, 1)
 		assert.Equal(t, before.Collections[0].Shards[0].Replicas, p.Collections[0].Shards[0].Replicas)
 		assert.False(t, p.Collections[0].Shards[0].Agreed, "nothing is changed on what is remembered alone")
@@ -232,13 +233,13 @@ func TestCauseOf(t *testing.T) {
 // applying is a peer whose consensus has a pending operation until some time.
 type applying struct {
 	View
-	until time.Time
-	asked *time.Time
+	from, until time.Time
+	asked       *time.Time
 }
 
 func (a applying) Cluster(context.Context) (clusterapi.Cluster, error) {
 	view := a.View.Cluster
-	if time.Now().Before(a.until) {
+	if !time.Now().Before(a.from) && time.Now().Before(a.until) {
 		view.Raft.PendingOperations = 1
 	}
 	return view, nil
@@ -282,5 +283,23 @@ func TestARecentReportStandsInWhileOperationsArePending(t *testing.T) {
 
 		time.Sleep(5 * time.Second)
 		assert.True(t, look().Reported, "a consensus that stays behind")
+	})
+}
+
+// unreachable answers nothing.
+type unreachable struct{ Reader }
+
+func (unreachable) Cluster(ctx context.Context) (clusterapi.Cluster, error) {
+	<-ctx.Done()
+	return clusterapi.Cluster{}, ctx.Err()
+}
+
+func TestOperationsThatBeginWhileALookWaitsHoldTheTelemetryBack(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], from: began.Add(time.Second), until: began.Add(3500 * time.Millisecond), asked: new(time.Time)}
+		Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}, {Pod: "q-1", Ordinal: 1, Reader: unreachable{}}}, 3*time.Second)
+		assert.Equal(t, peer.until, *peer.asked)
 	})
 }

@@ -19,7 +19,7 @@ func (c StopCase) waitsForPeers() StopVerdict {
 		return hold(ForKey, "the server refuses the API key, so it is unknown what a stop would lose; waiting up to %s", c.Limits.APIWait)
 	case !joined:
 		return hold(ForShards, "the server has not been observed together with its peers, so it is unknown what a stop would lose")
-	case c.Picture.Unreported && !c.ListsOnly:
+	case (c.Picture.Unreported || c.Picture.Recalled) && !c.ListsOnly:
 		return hold(ForShards, "no peer reports its shards, so it is unknown what a stop would lose")
 	}
 	if why := c.lastCopy(); why != "" {

@@ -123,6 +123,7 @@ func TestMayStop(t *testing.T) {
 		{name: "the node shuts down, and the server refuses the key", edits: []edit{func(c *StopCase) { c.OwnPod.Deleting, c.Self.Answers, c.Self.Cause = false, false, topology.RefusedKey }}, reason: ForPermit, permit: true},
 		{name: "the pod was deleted by force", edits: []edit{func(c *StopCase) { c.OwnPod, c.Replaced, c.Held = kube.Pod{}, true, 0 }}, release: true, reason: Gone},
 		{name: "no peer reports its shards", edits: []edit{permitted, func(c *StopCase) { c.Picture.Unreported, c.Picture.Collections = true, nil }}, reason: ForShards},
+		{name: "the shards are those of a look before the permit", edits: []edit{permitted, func(c *StopCase) { c.Picture.Recalled = true }}, reason: ForShards},
 
 		{name: "the only other copy is dead", edits: []edit{permitted, picture(newFixture(3).shard(0, active, dead))}, reason: ForShards},
 		{name: "the only other copy does not answer", edits: []edit{permitted, picture(newFixture(4).shard(0, active, active).down(1))}, reason: ForShards},
