@@ -234,7 +234,7 @@ func TestCauseOf(t *testing.T) {
 type applying struct {
 	View
 	from, until time.Time
-	asked       *time.Time
+	asked       *atomic.Pointer[time.Time]
 }
 
 func (a applying) Cluster(context.Context) (clusterapi.Cluster, error) {
@@ -246,7 +246,7 @@ func (a applying) Cluster(context.Context) (clusterapi.Cluster, error) {
 }
 
 func (a applying) State(context.Context) (clusterapi.State, error) {
-	*a.asked = time.Now()
+	a.asked.Store(new(time.Now()))
 	return a.View.State, nil
 }
 
@@ -255,9 +255,9 @@ func TestTheTelemetryWaitsBrieflyForPendingOperations(t *testing.T) {
 	for pending, waits := range map[time.Duration]time.Duration{0: 0, 400 * time.Millisecond: 400 * time.Millisecond, time.Hour: time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], until: began.Add(pending), asked: new(time.Time)}
+			peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], until: began.Add(pending), asked: new(atomic.Pointer[time.Time])}
 			p, _ := Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}}, 3*time.Second)
-			assert.Equal(t, waits, peer.asked.Sub(began))
+			assert.Equal(t, waits, peer.asked.Load().Sub(began))
 			assert.True(t, p.Members[0].Reported)
 		})
 	}
@@ -267,7 +267,7 @@ func TestARecentReportStandsInWhileOperationsArePending(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began, o := time.Now(), &Observer{Timeout: 3 * time.Second}
-		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], asked: new(time.Time)}
+		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], asked: new(atomic.Pointer[time.Time])}
 		look := func() Member {
 			p, _ := o.Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}})
 			return p.Members[0]
@@ -279,7 +279,7 @@ func TestARecentReportStandsInWhileOperationsArePending(t *testing.T) {
 		assert.Equal(t, began, m.ReportedAt)
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
-		assert.Equal(t, began, *peer.asked)
+		assert.Equal(t, began, *peer.asked.Load())
 
 		time.Sleep(5 * time.Second)
 		assert.True(t, look().Reported, "a consensus that stays behind")
@@ -298,8 +298,8 @@ func TestOperationsThatBeginWhileALookWaitsHoldTheTelemetryBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], from: began.Add(time.Second), until: began.Add(3500 * time.Millisecond), asked: new(time.Time)}
+		peer := applying{View: fixture(1, collection("a", 1, on(1)))[0], from: began.Add(time.Second), until: began.Add(3500 * time.Millisecond), asked: new(atomic.Pointer[time.Time])}
 		Observe(t.Context(), []Target{{Pod: peer.Pod, Reader: peer}, {Pod: "q-1", Ordinal: 1, Reader: unreachable{}}}, 3*time.Second)
-		assert.Equal(t, peer.until, *peer.asked)
+		assert.Equal(t, peer.until, *peer.asked.Load())
 	})
 }
