@@ -323,8 +323,8 @@ random-values: $(gotestsum) ## Render RANDOM_VALUES random values (10,000 by def
 	$(call gotest,random-values,-tags controlplane -ldflags=-w -timeout 180m -run '^TestTheAPIServerTakesWhatTheSchemaLetsThrough$$' ./tests/controlplane/...,); \
 	$(SUMMARY) $(RESULTS)/random-values.json
 
-test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern; SHORT=1 leaves out the alerts). Needs Docker.
-	@$(call gotest,compose,-tags compose -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... $(if $(SHORT),,./tests/alerts/...)),); \
+test-compose: $(if $(PACKAGES),,preflight-docker image) $(gotestsum) ## Test the compose stack, and each alert by its fault (RUN=pattern; SHORT=1 leaves out the alerts, and the upgrade, which needs the image of the last release). Needs Docker.
+	@$(call gotest,compose,-tags compose $(if $(SHORT),-short) -parallel 4 -timeout 20m -run '$(RUN)' $(or $(PACKAGES),./tests/compose/... $(if $(SHORT),,./tests/alerts/...)),); \
 	$(SUMMARY) $(RESULTS)/compose.json
 
 # One test run for each suite, with its name in E2E_SUITE. With RUN or PACKAGES there is one run, named SUITE or "all".
