@@ -105,11 +105,13 @@ func (w twin) provokeRecovery() {
 	const equal = `shepherd_comparisons_total{result="equal"}`
 	before, p := resttest.Metric(w.t, w.tendMetrics, equal), w.pods[2]
 	p.killServer()
-	w.app.until("a Dead replica", func() bool { return w.hasDead(p, "docs") })
-	p.startServer()
-	w.app.until("the comparison after a recovery", func() bool {
-		return w.allActive(w.t.Context()) == nil && resttest.Metric(w.t, w.tendMetrics, equal) > before
+	// A server that returns at once can be recovered between two observations of tend, which then compares nothing.
+	w.app.until("tend to see a Dead replica", func() bool {
+		return w.hasDead(p, "docs") && resttest.Metric(w.t, w.tendMetrics, "shepherd_comparisons_pending") > 0
 	})
+	p.startServer()
+	w.app.until("the recovery", func() bool { return w.allActive(w.t.Context()) == nil })
+	w.app.until("the comparison after it", func() bool { return resttest.Metric(w.t, w.tendMetrics, equal) > before })
 }
 
 func (w twin) hasDead(p *pod, collection string) bool {
