@@ -379,15 +379,15 @@ test-sequences: $(gotestsum) ## Run random sequences of commands on two regions 
 	$(SUMMARY) $(RESULTS)/sequences.json
 
 .PHONY: bench
-bench: $(helm) ## Run the benchmark for an hour and write docs/benchmark.md. ARGS="--tier quick" writes to artifacts/bench only. Needs QDRANT_BIN or Docker.
+bench: $(helm) ## Run the benchmark for an hour, report in artifacts/bench, and update docs/performance.md. ARGS="--tier quick" only reports. Needs QDRANT_BIN or Docker.
 	go test -run '^$$' -bench '^BenchmarkHits$$' -count 3 ./client/vector
 	scripts/bench.sh --against all --out artifacts/bench $(or $(ARGS),--docs docs)
 
 .PHONY: bench-files
-bench-files: ## Load files of 3 GB with the command vector, and write docs/benchmark/files.md. Needs QDRANT_BIN, and 20 GB on the disk.
+bench-files: ## Load files of 3 GB with the command vector, and print the rates. Needs QDRANT_BIN, and 20 GB on the disk.
 	go build -o $(BIN)/bench ./tools/bench
 	go build -o $(BIN)/vector -ldflags "-s -w" ./client/cmd/vector
-	$(BIN)/bench files --docs docs $(ARGS)
+	$(BIN)/bench files $(ARGS)
 
 .PHONY: bench-observe
 bench-observe: ## Measure and bound the processor time in which shepherd observes large clusters.

@@ -29,7 +29,7 @@ import (
 )
 
 // defaultEF is the ef of a search that sets none. Twice as many candidates halve the searches a second, for a few
-// thousandths of recall: docs/benchmark.md has the figures.
+// thousandths of recall: `make bench` measures both.
 const defaultEF = 128
 
 // Retry configures how often and how soon the client repeats a call. The zero value uses the defaults.

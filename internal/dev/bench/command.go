@@ -69,7 +69,7 @@ A run with at most 5,000 points uses the vectors in the source tree instead.`,
 	set.StringVar(&o.Bfb, "bfb", "bfb", "Qdrant's load tool, for --against bfb")
 	set.StringVar(&o.CPUProfile, "cpu-profile", "", "file for a profile of the benchmark's own processor time (go tool pprof -tags)")
 	set.StringVar(&o.Out, "out", "bench-results", "directory for report.json, report.md and the plots")
-	set.StringVar(&o.Docs, "docs", "", "directory for a copy of the report of a complete run, as benchmark.md and benchmark/*.svg")
+	set.StringVar(&o.Docs, "docs", "", "directory whose performance.md gets the tables of a complete run")
 	set.BoolVar(&strict, "strict", false, "fail if a requested bar is missed, is unreliable or has no figure")
 	command.RunE = func(cmd *cobra.Command, _ []string) error {
 		env, err := environment(set, connection.Target)

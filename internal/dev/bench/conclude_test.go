@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -199,20 +198,18 @@ func TestInterruptedRoundsAreConcluded(t *testing.T) {
 func TestPublish(t *testing.T) {
 	t.Parallel()
 	docs := t.TempDir()
-	require.NoError(t, os.MkdirAll(filepath.Join(docs, "benchmark"), 0o755))
-	old := filepath.Join(docs, "benchmark", "latency-of-another-run.svg")
-	require.NoError(t, os.WriteFile(old, nil, 0o600))
+	page := filepath.Join(docs, "performance.md")
+	require.NoError(t, os.WriteFile(page, []byte("Before.\n\n<!-- make bench: objectives -->\n\n| old |\n\nAfter.\n"), 0o600))
 	files, err := sampleReport().Publish(docs)
 	require.NoError(t, err)
-	assert.Len(t, files, 2)
-	assert.NoFileExists(t, old)
-	page, err := os.ReadFile(filepath.Join(docs, "benchmark.md"))
+	assert.Empty(t, files, "a run without these phases leaves the page alone")
+
+	_, err = (&Report{Objectives: []Objectives{{Installation: standard}}}).Publish(docs)
 	require.NoError(t, err)
-	links := regexp.MustCompile(`\]\(([^)]*)\)`).FindAllStringSubmatch(string(page), -1)
-	require.Len(t, links, 1)
-	for _, link := range links {
-		assert.FileExists(t, filepath.Join(docs, link[1]))
-	}
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	assert.Regexp(t, `(?s)^Before\..*\| default \|.*After\.\n$`, string(text))
+	assert.NotContains(t, string(text), "| old |")
 }
 
 func TestADirectoryIsTriedFirst(t *testing.T) {
@@ -232,7 +229,7 @@ func TestADirectoryIsTriedFirst(t *testing.T) {
 func TestUnreadFiguresAreDashes(t *testing.T) {
 	t.Parallel()
 	r := sampleReport()
-	text := r.markdown(nil, "")
+	text := r.markdown(nil)
 	assert.Contains(t, text, "| server's peak memory | – |")
 	assert.NotContains(t, text, "| 0.00 |")
 	assert.Zero(t, ingestion{uploads: []float64{1}, serverCPU: []float64{0}}.concluded(1, 0).ServerCPU.N)
@@ -281,7 +278,7 @@ func TestMarkdown(t *testing.T) {
 	t.Parallel()
 	r := sampleReport()
 	r.Error = "interrupted"
-	text := r.markdown(r.plots(), "")
+	text := r.markdown(r.plots())
 	for _, want := range []string{
 		"**The run ended early:** interrupted",
 		"500 (400–600) exact searches a second, with p50 / p95 / p99 of 1.0 / 2.0 / 3.0 ms",

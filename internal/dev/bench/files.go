@@ -25,8 +25,6 @@ import (
 type filesOptions struct {
 	binary, vector            string
 	points, dimension, rounds int
-	// docs is a directory of documents for the report; "" means that it is only printed.
-	docs string
 }
 
 // filesCommand returns the command that measures `vector load` with large files.
@@ -47,7 +45,6 @@ The vectors are random, in clusters. The files and the data of the server need a
 	set.IntVar(&o.points, "points", 1_000_000, "number of vectors")
 	set.IntVar(&o.dimension, "dimension", 768, "dimensions of a vector")
 	set.IntVar(&o.rounds, "rounds", 3, "number of loads of each file")
-	set.StringVar(&o.docs, "docs", "", "directory for the report, as benchmark/files.md")
 	command.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := set.Read(os.Getenv); err != nil {
 			return err
@@ -59,16 +56,8 @@ The vectors are random, in clusters. The files and the data of the server need a
 		if err != nil {
 			return err
 		}
-		_, _ = io.WriteString(cmd.OutOrStdout(), report)
-		if o.docs == "" {
-			return nil
-		}
-		w := &writer{directory: filepath.Join(o.docs, publishedPlots)}
-		if err := os.MkdirAll(w.directory, 0o755); err != nil {
-			return fmt.Errorf("writing the report: %w", err)
-		}
-		w.write("files.md", []byte(report), nil)
-		return errors.Join(w.errs...)
+		_, err = io.WriteString(cmd.OutOrStdout(), report)
+		return err
 	}
 	return command
 }

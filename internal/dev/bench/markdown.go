@@ -3,7 +3,6 @@ package bench
 import (
 	"encoding/json"
 	"fmt"
-	"path"
 	"strings"
 
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
@@ -36,7 +35,7 @@ func (p *page) row(cells []string) {
 
 // markdown is the report for people. Figures are medians with the minimum and maximum of the rounds or pairs. The
 // plots are in a directory relative to the report's, "" being the same.
-func (r *Report) markdown(plots []plotted, directory string) string {
+func (r *Report) markdown(plots []plotted) string {
 	p := &page{}
 	p.line("# Benchmark")
 	p.line("")
@@ -64,7 +63,7 @@ func (r *Report) markdown(plots []plotted, directory string) string {
 		p.line("## Plots")
 		for _, plot := range plots {
 			p.line("")
-			p.line("![%s](%s)", plot.title, path.Join(directory, plot.file))
+			p.line("![%s](%s)", plot.title, plot.file)
 		}
 		p.line("")
 	}

@@ -54,7 +54,7 @@ type Options struct {
 	// CPUProfile is a file for a profile of the benchmark's own processor time, with the client under test as a
 	// label of the samples. "" writes none.
 	CPUProfile string
-	// Out is the directory of the report, and Docs a directory of documents for a copy of it. "" means no copy.
+	// Out is the directory of the report, and Docs that of the performance.md which gets its tables, or "".
 	Out, Docs string
 	// Progress receives progress messages unless it is nil.
 	Progress io.Writer

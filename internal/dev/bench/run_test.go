@@ -49,16 +49,12 @@ func TestLargeFilesInSmall(t *testing.T) {
 	text, err := built.CombinedOutput()
 	require.NoError(t, err, string(text))
 
-	out, progress, err := command(t.Context(), t, "files", "--points", "3000", "--dimension", "32", "--rounds", "2", "--vector", filepath.Join(directory, "vector"),
-		"--docs", directory)
+	out, progress, err := command(t.Context(), t, "files", "--points", "3000", "--dimension", "32", "--rounds", "2", "--vector", filepath.Join(directory, "vector"))
 
 	require.NoError(t, err, progress)
 	for _, way := range []string{"go-client, npy | 3000 |", "vector load, npy | 3000 |", "vector load, parquet | 3000 |", "vector load, JSON lines | "} {
 		assert.Contains(t, out, way)
 	}
-	report, err := os.ReadFile(filepath.Join(directory, "benchmark", "files.md"))
-	require.NoError(t, err)
-	assert.Equal(t, out, string(report))
 }
 
 // The whole benchmark in small: every phase and every comparison that needs no other program, on a real server.
@@ -74,7 +70,7 @@ func TestATinyRun(t *testing.T) {
 	out, progress, err := command(ctx, t, "--tier", "quick", "--points", "3000", "--queries", "200", "--rounds", "1", "--seconds", "0.4",
 		"--sizes", "3000", "--dimensions", "768", "--installations", "baseline,low-latency", "--ef", "64", "--idle", "100", "--pairs", "2", "--against", "all",
 		"--bfb", filepath.Join(directory, "there-is-no-bfb"), "--python", filepath.Join(directory, "there-is-no-python"),
-		"--out", directory, "--docs", filepath.Join(directory, "docs"))
+		"--out", directory)
 	require.NoError(t, err, progress)
 	t.Log(progress)
 
@@ -99,7 +95,7 @@ func TestATinyRun(t *testing.T) {
 		}
 	}
 	assert.Contains(t, strings.Join(report.Notes, "\n"), "not measured: against bfb")
-	assert.FileExists(t, filepath.Join(directory, "docs", "benchmark.md"))
+	assert.FileExists(t, filepath.Join(directory, "report.md"))
 	assert.Greater(t, speedAgainst(t, report, "naive1"), 3.0, "far below the bar, and far above what chance does")
 
 	require.Len(t, report.Installed, 8, "two installations, each with a tuned search and three without parameters")

@@ -18,28 +18,13 @@ func (r *Report) Write(directory string) (files []string, err error) {
 	content, err := json.MarshalIndent(r, "", "  ")
 	w.write("report.json", append(content, '\n'), err)
 	plots := append(r.latencyPlots(), r.plots()...)
-	w.write("report.md", []byte(r.markdown(plots, "")), nil)
+	w.write("report.md", []byte(r.markdown(plots)), nil)
 	w.draw(plots)
 	return w.files, errors.Join(w.errs...)
 }
 
-// publishedPlots are beside benchmark.md.
-const publishedPlots = "benchmark"
-
-// Publish writes benchmark.md into a directory of documents, and its plots into a directory beside it. It deletes
-// plots of an earlier run that this run does not have. The phase installed updates performance.md, and alone it
-// leaves benchmark.md as it is.
+// Publish puts the tables and plots of the phases installed and filters into performance.md, in a directory of documents.
 func (r *Report) Publish(docs string) ([]string, error) {
-	files, err := r.publishInstalled(docs)
-	onlyInstalled := len(files) > 0 && r.Data.Points == 0
-	if err != nil || onlyInstalled {
-		return files, err
-	}
-	others, err := r.publishBenchmark(docs)
-	return append(files, others...), err
-}
-
-func (r *Report) publishInstalled(docs string) ([]string, error) {
 	const name = "performance.md"
 	text, err := os.ReadFile(filepath.Join(docs, name))
 	if len(r.Objectives)+len(r.Filtered) == 0 || errors.Is(err, os.ErrNotExist) {
@@ -66,25 +51,6 @@ func replaceTable(text []byte, name string, write func(*page)) []byte {
 	table.line("%s", marker)
 	write(table)
 	return regexp.MustCompile(marker+`\n+(\|.*\n)*\n?`).ReplaceAllLiteral(text, []byte(table.String()))
-}
-
-func (r *Report) publishBenchmark(docs string) (files []string, err error) {
-	beside := filepath.Join(docs, publishedPlots)
-	if err := os.MkdirAll(beside, 0o755); err != nil {
-		return nil, fmt.Errorf("publishing the report: %w", err)
-	}
-	earlier, err := filepath.Glob(filepath.Join(beside, "*.svg"))
-	for _, file := range earlier {
-		err = errors.Join(err, os.Remove(file))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("publishing the report: %w", err)
-	}
-	plots := r.plots()
-	page, pictures := &writer{directory: docs}, &writer{directory: beside}
-	page.write("benchmark.md", []byte(r.markdown(plots, publishedPlots)), nil)
-	pictures.draw(plots)
-	return append(page.files, pictures.files...), errors.Join(append(page.errs, pictures.errs...)...)
 }
 
 // writer writes files into a directory, whatever happens to the others.
