@@ -70,7 +70,7 @@ func TestApplications(t *testing.T) {
 		assert.ErrorContains(t, support.Upsert(ctx, "products", point(2, 0)), "403")
 		_, err := shop.Count(ctx, "chats", nil, false)
 		assert.ErrorContains(t, err, "403")
-		// The server does not audit that refusal (docs/limits.md), but this one.
+		// The server does not audit that refusal (docs/security.md), but this one.
 		_, err = shop.Collection(ctx, "chats")
 		assert.ErrorContains(t, err, "403")
 		d.awaitLog(t, "q-qdrant-0", "shepherd-audit", timeouts.Rollout, `"subject":"shop"`, `"tracing_id":"rights"`, `"collection":"chats"`, `"denied"`)

@@ -18,7 +18,7 @@ import (
 
 // withFeatures adds the list of the features to the help of the command check.
 func withFeatures(cmd *cobra.Command) *cobra.Command {
-	cmd.Long = "With --features, try what shepherd relies on and Qdrant does not document, on two scratch collections.\n" +
+	cmd.Long = "With --features, try what shepherd relies on and Qdrant does not document, on scratch collections.\n" +
 		"The exit code is 1 unless all features work; incremental and log are tried only if their flags are set.\n\n" + featurecheck.Help()
 	return cmd
 }
