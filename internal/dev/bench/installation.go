@@ -94,7 +94,7 @@ func (c *cluster) start(ctx context.Context, o Options) (err error) {
 		return fmt.Errorf("making a directory for the servers: %w", err)
 	}
 	options := qdrantprocess.Options{Binary: o.ServerBinary}
-	if release.Proxy != "" { // the profile with the proxy also has TLS
+	if strings.Contains(release.Proxy, "ssl_certificate") { // the profile with TLS also has the proxy
 		options.TLS = c.directory
 		if c.connection.TLS, err = profile.WriteCertificate(c.directory, profile.ServerName); err != nil {
 			return err
