@@ -31,7 +31,7 @@ func TestWhichServerIsMute(t *testing.T) {
 		withRelease(t, name, c.pods, func(t *testing.T, r *release) {
 			assert.NotContains(t, r.after(4200*time.Millisecond, c.faults), "q-2.h")
 			assert.Equal(t, c.want, r.after(400*time.Millisecond, c.faults), "before the own server opens a new connection")
-			assert.Equal(t, c.want, r.after(time.Minute, c.faults))
+			assert.Equal(t, c.want, r.after(pastAllTimers, c.faults))
 			assert.Equal(t, c.mute, r.watches[0].Mute())
 			assert.NotContains(t, r.watches[0].Lost(), 2)
 			assert.Zero(t, r.watches[c.pods-1].Reception(), "it causes no fence")
@@ -77,7 +77,7 @@ func TestWhatFollowsAMuteServer(t *testing.T) {
 	} {
 		withRelease(t, name, 5, func(t *testing.T, r *release) {
 			assert.NotEmpty(t, r.after(10*time.Second, faults{frozen: last}))
-			assert.Equal(t, c.want, r.after(time.Minute, c.faults))
+			assert.Equal(t, c.want, r.after(pastAllTimers, c.faults))
 			assert.Equal(t, c.mute, r.watches[0].Mute())
 		})
 	}

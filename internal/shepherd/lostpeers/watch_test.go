@@ -27,6 +27,9 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 )
 
+// pastAllTimers is longer than any period or timeout of a Watch.
+const pastAllTimers = resolveEvery + 5*time.Second
+
 // faults are those of a simulated release. All fields have ordinals.
 type faults struct {
 	dead, noSidecar, earlierRelease, starved, sidecarPortBlocked, moved []int
@@ -48,6 +51,8 @@ type release struct {
 	reactions sync.WaitGroup
 	mu        sync.Mutex
 	faults
+	// changed is closed when the faults change.
+	changed chan struct{}
 }
 
 func (r *release) now() faults {
@@ -112,10 +117,26 @@ func (r *release) react(connection net.Conn, ordinal int, port string) {
 	if slices.Contains(r.now().slow, ordinal) {
 		<-time.After(7 * time.Second)
 	}
-	for began := time.Now(); slices.Contains(r.now().frozen, ordinal) && time.Since(began) <= reactionTimeout; {
-		<-time.After(50 * time.Millisecond)
-	}
+	r.awaitThaw(ordinal)
 	_ = connection.Close()
+}
+
+// awaitThaw returns once a server is not frozen, or nobody waits for its reaction any more.
+func (r *release) awaitThaw(ordinal int) {
+	abandoned := time.After(reactionTimeout + 50*time.Millisecond)
+	for {
+		r.mu.Lock()
+		frozen, changed := slices.Contains(r.frozen, ordinal), r.changed
+		r.mu.Unlock()
+		if !frozen {
+			return
+		}
+		select {
+		case <-changed:
+		case <-abandoned:
+			return
+		}
+	}
 }
 
 func (r *release) serve(connection net.Conn, ordinal int) {
@@ -136,7 +157,8 @@ func (r *release) serve(connection net.Conn, ordinal int) {
 // after returns what the hosts file of pod 0 diverts after so long with the faults.
 func (r *release) after(d time.Duration, f faults) (diverted []string) {
 	r.mu.Lock()
-	r.faults = f
+	close(r.changed)
+	r.faults, r.changed = f, make(chan struct{})
 	r.mu.Unlock()
 	<-time.After(d)
 	synctest.Wait()
@@ -153,7 +175,7 @@ func (r *release) after(d time.Duration, f faults) (diverted []string) {
 func withRelease(t *testing.T, name string, pods int, scene func(*testing.T, *release)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := &release{t: t}
+			r := &release{t: t, changed: make(chan struct{})}
 			var members []clusterapi.Peer
 			var names []string
 			for ordinal := range pods {
@@ -204,7 +226,7 @@ func TestWhatIsDiverted(t *testing.T) {
 		withRelease(t, name, c.pods, func(t *testing.T, r *release) {
 			assert.Empty(t, r.after(2400*time.Millisecond, c.faults))
 			assert.Equal(t, c.want, r.after(600*time.Millisecond, c.faults))
-			assert.Equal(t, c.want, r.after(time.Minute, c.faults))
+			assert.Equal(t, c.want, r.after(pastAllTimers, c.faults))
 			assert.Empty(t, r.after(300*time.Millisecond, faults{}), "the first answer ends it")
 		})
 	}
