@@ -24,6 +24,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/command"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/servertest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/showcase"
@@ -98,7 +99,14 @@ type folder struct {
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
+// startStore is for a test with servers. A store takes seconds to start, so the test is skipped before that.
 func startStore(t testing.TB) *objectstore.MinIO {
+	t.Helper()
+	servertest.RequireBinary(t)
+	return startStoreAlone(t)
+}
+
+func startStoreAlone(t testing.TB) *objectstore.MinIO {
 	t.Helper()
 	m := objectstore.Start(t, "127.0.0.1")
 	m.AddUsers(t)

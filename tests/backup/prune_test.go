@@ -27,7 +27,7 @@ func (f folder) past(t *testing.T, days int, points int64) catalog.ID {
 
 func TestPrune(t *testing.T) {
 	t.Parallel()
-	minio := startStore(t)
+	minio := startStoreAlone(t)
 
 	t.Run("30_days_the_newest_verified_and_recent_attempts_stay", func(t *testing.T) {
 		f := newFolder(t, minio)
