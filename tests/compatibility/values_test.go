@@ -66,7 +66,9 @@ func renderReused(t *testing.T, record, name string, layers ...string) map[strin
 		config = helmvalues.Merge(config, chart.Values(t, layer))
 	}
 	options := chartutil.ReleaseOptions{Name: chart.Release, Namespace: chart.Namespace, IsUpgrade: true}
-	values, err := chartutil.ToRenderValues(&stored, config, options, chartutil.DefaultCapabilities)
+	values, err := chart.Validated(t, chart.Input{}, func(skipSchema bool) (chartutil.Values, error) {
+		return chartutil.ToRenderValuesWithSchemaValidation(&stored, config, options, chartutil.DefaultCapabilities, skipSchema)
+	})
 	require.NoError(t, err, name)
 	files, err := engine.Render(&stored, values)
 	require.NoError(t, err, name)

@@ -7,7 +7,6 @@ import (
 	"log"
 	"maps"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -23,8 +22,6 @@ import (
 func TestMain(m *testing.M) {
 	// Helm's library warns of each value that the tests mistype on purpose.
 	log.SetOutput(io.Discard)
-	// A thousand renders make much garbage and keep none of it: collecting it less often halves the time.
-	debug.SetGCPercent(400)
 	chart.CheckRefusal = helm4.RefusedAlike
 	os.Exit(m.Run())
 }
