@@ -34,6 +34,9 @@ func renders(t *testing.T) int {
 	t.Helper()
 	text, given := os.LookupEnv("RANDOM_VALUES")
 	if !given || text == "" {
+		if testing.Short() {
+			return 50
+		}
 		return 200
 	}
 	number, err := strconv.Atoi(text)
