@@ -230,8 +230,8 @@ FIRST := ./internal/serverversion ./internal/clusterapi ./internal/shepherd/topo
 SLOW := ./tests/gate ./tests/publish ./internal/dev/bench ./tools/bench ./tools/gen ./tools/image ./tools/summary ./tools/vulncheck \
   ./internal/dev/local/helm ./internal/dev/local/up ./tools/up ./tools/kubectl ./tests/internal/crds ./tests/internal/randomvalues ./tests/sequences \
   ./tests/faults
-# $(call except,PACKAGES) prints all other packages.
-except = go list -find ./... ./client/... | grep -vxFf <(go list -find $(1))
+# $(call except,PACKAGES) prints all other packages. The client's come first: its tests wait, which at the end would leave the cores idle.
+except = go list -find ./client/... ./... | grep -vxFf <(go list -find $(1))
 # Prints those of $$packages that belong to the product, and whose code or tests start a goroutine.
 NOT_PRODUCT := ./tests/... ./tools/... ./docs/... ./internal/dev/... ./internal/testutil/...
 concurrent = go list -find -f '{{.ImportPath}} {{.Dir}}' $$($(call except,$(NOT_PRODUCT) $(WITHOUT_RACE)) | grep -xF "$$packages") | \
