@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/qdrant/go-client/qdrant"
+
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
@@ -136,6 +138,38 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 		return indexed, err
 	}
 	c.loaded = time.Since(began)
+	if indexed, err = c.awaitOptimized(ctx); err != nil {
+		return indexed, err
+	}
+	c.optimized = time.Since(began)
+	if indexed.Vectors == 0 {
+		return indexed, nil // the collection is too small for a graph
+	}
+	return c.indexRemainder(ctx)
+}
+
+// indexRemainder puts the last points of a load into the graphs too. Chance decides how many stay below the indexing
+// threshold, and a tenth of the points without a graph would take most of a search's time.
+func (c *cluster) indexRemainder(ctx context.Context) (indexed workload.Indexed, err error) {
+	info, err := c.db.Raw().GetCollectionInfo(ctx, mainCollection)
+	if err != nil {
+		return indexed, err
+	}
+	for _, threshold := range []uint64{1, info.GetConfig().GetOptimizerConfig().GetIndexingThreshold()} {
+		err := c.db.Raw().UpdateCollection(ctx, &qdrant.UpdateCollection{
+			CollectionName: mainCollection, OptimizersConfig: &qdrant.OptimizersConfigDiff{IndexingThreshold: &threshold},
+		})
+		if err != nil {
+			return indexed, fmt.Errorf("setting the indexing threshold of %s to %d: %w", mainCollection, threshold, err)
+		}
+		if indexed, err = c.awaitOptimized(ctx); err != nil {
+			return indexed, err
+		}
+	}
+	return indexed, nil
+}
+
+func (c *cluster) awaitOptimized(ctx context.Context) (indexed workload.Indexed, err error) {
 	for _, address := range c.servers.GRPC() { // a peer answers for its own replicas, where it has them
 		peer, err := workload.Connect(address, profile.APIKey, c.connection.TLS)
 		if err != nil {
@@ -147,7 +181,6 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 			return indexed, err
 		}
 	}
-	c.optimized = time.Since(began)
 	return indexed, nil
 }
 
