@@ -149,7 +149,7 @@ func (c *cluster) load(ctx context.Context, base wordvectors.Set) (indexed workl
 }
 
 // indexRemainder puts the last points of a load into the graphs too. Chance decides how many stay below the indexing
-// threshold, and a tenth of the points without a graph would take most of a search's time.
+// threshold, and a tenth of the points without a graph makes a search half as costly again.
 func (c *cluster) indexRemainder(ctx context.Context) (indexed workload.Indexed, err error) {
 	info, err := c.db.Raw().GetCollectionInfo(ctx, mainCollection)
 	if err != nil {
