@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/qdrant-shepherd/shepherd/client/vector"
+	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 )
 
 // prefix begins the names of all collections of a run.
@@ -193,13 +194,7 @@ func since(before, now time.Time, holds bool) time.Time {
 
 func (s *session) lowerThreshold(ctx context.Context, name string, kib uint64) error {
 	s.note("collection %s was green while some segments were below the indexing threshold; it was lowered to %d KiB", prefix+name, kib)
-	err := s.raw.UpdateCollection(ctx, &qdrant.UpdateCollection{
-		CollectionName: prefix + name, OptimizersConfig: &qdrant.OptimizersConfigDiff{IndexingThreshold: &kib},
-	})
-	if err != nil {
-		return fmt.Errorf("lowering the indexing threshold of collection %s: %w", prefix+name, err)
-	}
-	return nil
+	return workload.SetIndexingThreshold(ctx, s.raw, prefix+name, kib)
 }
 
 // readable is a configuration as JSON. protojson spaces at random, so what it writes is normalised by encoding/json

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/qdrant/go-client/qdrant"
-
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/local/profile"
@@ -156,11 +154,8 @@ func (c *cluster) indexRemainder(ctx context.Context) (indexed workload.Indexed,
 		return indexed, err
 	}
 	for _, threshold := range []uint64{1, info.GetConfig().GetOptimizerConfig().GetIndexingThreshold()} {
-		err := c.db.Raw().UpdateCollection(ctx, &qdrant.UpdateCollection{
-			CollectionName: mainCollection, OptimizersConfig: &qdrant.OptimizersConfigDiff{IndexingThreshold: &threshold},
-		})
-		if err != nil {
-			return indexed, fmt.Errorf("setting the indexing threshold of %s to %d: %w", mainCollection, threshold, err)
+		if err := workload.SetIndexingThreshold(ctx, c.db.Raw(), mainCollection, threshold); err != nil {
+			return indexed, err
 		}
 		if indexed, err = c.awaitOptimized(ctx); err != nil {
 			return indexed, err

@@ -277,14 +277,21 @@ const indexedShare = 0.99
 // load, each graph is built once; with a low threshold from the beginning, growing segments would be indexed
 // repeatedly.
 func Index(ctx context.Context, client *qdrant.Client, name string) (Indexed, error) {
-	err := client.UpdateCollection(ctx, &qdrant.UpdateCollection{
-		CollectionName:   name,
-		OptimizersConfig: &qdrant.OptimizersConfigDiff{IndexingThreshold: new(uint64(1))},
-	})
-	if err != nil {
-		return Indexed{}, fmt.Errorf("lowering the indexing threshold of collection %s: %w", name, err)
+	if err := SetIndexingThreshold(ctx, client, name, 1); err != nil {
+		return Indexed{}, err
 	}
 	return AwaitIndexed(ctx, client, name)
+}
+
+// SetIndexingThreshold sets the size from which a segment gets a graph, and does not wait for the optimizers.
+func SetIndexingThreshold(ctx context.Context, client *qdrant.Client, name string, kib uint64) error {
+	err := client.UpdateCollection(ctx, &qdrant.UpdateCollection{
+		CollectionName: name, OptimizersConfig: &qdrant.OptimizersConfigDiff{IndexingThreshold: &kib},
+	})
+	if err != nil {
+		return fmt.Errorf("setting the indexing threshold of collection %s to %d KiB: %w", name, kib, err)
+	}
+	return nil
 }
 
 // AwaitIndexed returns when a collection is green twice in a row and its vectors are in the graph. Green alone is not
