@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -34,7 +35,7 @@ func testKeys(t *testing.T, d *deployment) {
 		{"read_only", d.keys["read-only-api-key"], codes.OK, codes.PermissionDenied},
 		{"right", d.keys["api-key"], codes.OK, codes.OK},
 	} {
-		t.Run(test.name, func(t *testing.T) {
+		evidence.Run(t, test.name, func(t *testing.T) {
 			db := d.connect(t, test.key)
 			_, err := db.ListCollections(t.Context())
 			assert.Equalf(t, test.read.String(), status.Code(err).String(), "reading: %v", err)

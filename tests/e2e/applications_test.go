@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -79,9 +80,9 @@ func TestApplications(t *testing.T) {
 	shepherd(t, "apply", "--plan")
 	shepherd(t, "token", "--wait", "--settle=1s")
 	d.awaitActive(t, marks.TokenCollection, 3)
-	t.Run("rights", rights)
+	evidence.Run(t, "rights", rights)
 
-	t.Run("a_key_rotation", func(t *testing.T) {
+	evidence.Run(t, "a_key_rotation", func(t *testing.T) {
 		x := d.beginLedgerOf(t, 2, 1)
 		use := func() {
 			key, err := token("support")
@@ -115,7 +116,7 @@ func TestApplications(t *testing.T) {
 		x.requireNothingLost(t, 3)
 		rights(t)
 	})
-	t.Run("revocation_and_retention", func(t *testing.T) {
+	evidence.Run(t, "revocation_and_retention", func(t *testing.T) {
 		before, shop, support := uids(d.Pods(t)), as(t, "shop"), as(t, "support")
 		expectDenials(d.namespace) // the old tend outlives the Role of the removed token
 		// tend restarts, and begins with a run of the retention.
@@ -129,7 +130,7 @@ func TestApplications(t *testing.T) {
 		}, timeouts.Rollout, time.Second)
 		assert.Equal(t, before, uids(d.Pods(t)), "no server restarts")
 	})
-	t.Run("the_audit_log_while_a_peer_is_down", func(t *testing.T) {
+	evidence.Run(t, "the_audit_log_while_a_peer_is_down", func(t *testing.T) {
 		hold := []byte(`{"metadata": {"annotations": {"` + protocol.AnnotationHold + `": "true"}}}`)
 		_, err := c.CoreV1().PersistentVolumeClaims(d.namespace).Patch(t.Context(), "qdrant-storage-q-qdrant-2", types.MergePatchType, hold, metav1.PatchOptions{})
 		require.NoError(t, err)

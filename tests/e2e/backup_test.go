@@ -15,6 +15,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
@@ -89,7 +90,7 @@ func TestBackups(t *testing.T) {
 	})
 
 	for peers, factor := range map[int]int{1: 1, 3: 2, 5: 3} {
-		t.Run(fmt.Sprintf("into_%d_peers", peers), func(t *testing.T) {
+		evidence.Run(t, fmt.Sprintf("into_%d_peers", peers), func(t *testing.T) {
 			target := prepare(t, c)
 			target.shepherd = true
 			target.Install(t, release.Chart, target.values(t, store, fmt.Sprintf("{replicas: %d, collection: {replicationFactor: 1}}", peers)))

@@ -30,7 +30,7 @@ func TestBadInput(t *testing.T) {
 		return release.Values{Files: small.Files, YAML: []string{images.QdrantValues(), yaml}}
 	}
 
-	t.Run("a_wrong_value_changes_nothing", func(t *testing.T) {
+	evidence.Run(t, "a_wrong_value_changes_nothing", func(t *testing.T) {
 		namespace := c.Namespace(t)
 		r := release.New(t, c, namespace, "q")
 		for _, test := range []struct{ values, want string }{
@@ -50,7 +50,7 @@ func TestBadInput(t *testing.T) {
 		assert.Empty(t, secrets.Items, "not even Helm's record of a release")
 	})
 
-	t.Run("a_missing_secret", func(t *testing.T) {
+	evidence.Run(t, "a_missing_secret", func(t *testing.T) {
 		d := prepare(t, c)
 		require.NoError(t, c.CoreV1().Secrets(d.namespace).Delete(t.Context(), secretName, metav1.DeleteOptions{}))
 		d.Install(t, release.Chart, with("auth: {existingSecret: qdrant-keys}"))
@@ -59,7 +59,7 @@ func TestBadInput(t *testing.T) {
 		d.WaitReady(t, 1)
 	})
 
-	t.Run("an_image_that_cannot_be_pulled", func(t *testing.T) {
+	evidence.Run(t, "an_image_that_cannot_be_pulled", func(t *testing.T) {
 		namespace := c.Namespace(t)
 		evidence.OnFailure(t, c, namespace)
 		d := &deployment{Release: release.New(t, c, namespace, "q"), cluster: c, namespace: namespace}
@@ -67,7 +67,7 @@ func TestBadInput(t *testing.T) {
 		d.awaitWaiting(t, "ImagePullBackOff", "registry.invalid/qdrant")
 	})
 
-	t.Run("a_storage_class_that_is_not_there", func(t *testing.T) {
+	evidence.Run(t, "a_storage_class_that_is_not_there", func(t *testing.T) {
 		namespace := c.Namespace(t)
 		evidence.OnFailure(t, c, namespace)
 		r := release.Install(t, c, namespace, "q", release.Chart, with("persistence: {data: {storageClass: none-such}}"))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 )
 
@@ -23,14 +24,16 @@ func TestCore(t *testing.T) {
 	proxy.awaitProxy(t, 2)
 	d.grpc = grpc
 	d.longestOutage = 18 * time.Second
+	// On two shared cores, the full rates can overload the servers without any disruption.
+	d.slowLedgers = true
 	require.NoError(t, c.HideZone(t.Context(), d.namespace, d.Pods(t)[0].Name)) // and its node is asked
 
 	d.createWithDefaults(t, "defaults", profileReplicas, profileConsistency)
 	dropCollection(t, d.connect(t, d.keys["api-key"]), "defaults")
 
-	t.Run("vector_workload", func(t *testing.T) { testVectors(t, d) })
-	t.Run("high_availability", func(t *testing.T) { d.testHighAvailability(t, zones, setting) })
-	t.Run("PodDisruptionBudget", d.testPodDisruptionBudget)
+	evidence.Run(t, "vector_workload", func(t *testing.T) { testVectors(t, d) })
+	evidence.Run(t, "high_availability", func(t *testing.T) { d.testHighAvailability(t, zones, setting) })
+	evidence.Run(t, "PodDisruptionBudget", d.testPodDisruptionBudget)
 	// Last, because the load of the others would make it add a pod in the middle of them.
-	t.Run("HorizontalPodAutoscaler", func(t *testing.T) { d.testHorizontalPodAutoscaler(t, zones, setting) })
+	evidence.Run(t, "HorizontalPodAutoscaler", func(t *testing.T) { d.testHorizontalPodAutoscaler(t, zones, setting) })
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -45,8 +46,8 @@ func TestDeadNode(t *testing.T) {
 	d := prepare(t, c)
 	d.installHardened(t, oneOnEachNode)
 
-	t.Run("snapshots_through_either_proxy", d.testSnapshotsThroughEitherProxy)
-	t.Run("with_a_server_and_the_proxy", func(t *testing.T) {
+	evidence.Run(t, "snapshots_through_either_proxy", d.testSnapshotsThroughEitherProxy)
+	evidence.Run(t, "with_a_server_and_the_proxy", func(t *testing.T) {
 		s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 10)
 		node := s.busiestNode(t, (&proxied{deployment: d}).pods(t), "nginx")
 		survivors := slices.DeleteFunc(d.Pods(t), func(pod corev1.Pod) bool { return pod.Spec.NodeName == node })
@@ -68,7 +69,7 @@ func TestDeadNode(t *testing.T) {
 			assert.NotContains(t, hosts, "\n 224.0.0.0")
 		}
 	})
-	t.Run("the_leader_hands_over", func(t *testing.T) {
+	evidence.Run(t, "the_leader_hands_over", func(t *testing.T) {
 		leader, _ := d.leaderAndFollower(t)
 		follow := &corev1.PodLogOptions{Container: "shepherd-watch", Follow: true}
 		log, err := c.CoreV1().Pods(d.namespace).GetLogs(leader, follow).Stream(t.Context())
@@ -237,6 +238,7 @@ func (d *deployment) beginOutageScene(t *testing.T, client ledger.Transport, col
 		t.Cleanup(func() { l.Stop() })
 		s.ledgers = append(s.ledgers, &disruption{Ledger: l, d: d, collection: name, factor: 3})
 	}
+	d.evidence.Timeline(t, s.ledgers[0].Ledger)
 	s.awaitWrites(t)
 	s.ledgers[0].loseIfAsked(t)
 	return s

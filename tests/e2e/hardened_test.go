@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -54,8 +55,8 @@ func TestHardened(t *testing.T) {
 	}})
 	require.NoError(t, entrance.Upsert(t.Context(), "words", clusterapi.Object{"id": 1, "vector": []int{1, 2}}))
 
-	t.Run("the_proxy_is_the_only_way_in", p.testOnlyWayIn)
-	t.Run("a_client_is_tied_to_no_peer", func(t *testing.T) {
+	evidence.Run(t, "the_proxy_is_the_only_way_in", p.testOnlyWayIn)
+	evidence.Run(t, "a_client_is_tied_to_no_peer", func(t *testing.T) {
 		// At the same time, or nginx would use one connection for all.
 		peers := make([]clusterapi.PeerID, 40)
 		var requests sync.WaitGroup
@@ -69,15 +70,15 @@ func TestHardened(t *testing.T) {
 		requests.Wait()
 		assert.Greater(t, len(slices.Compact(peers)), 1)
 	})
-	t.Run("two_acknowledgements", func(t *testing.T) {
+	evidence.Run(t, "two_acknowledgements", func(t *testing.T) {
 		words, err := entrance.Describe(t.Context(), "words")
 		require.NoError(t, err)
 		assert.EqualValues(t, "2", words.Config.Child("params")["write_consistency_factor"])
 	})
-	t.Run("volume_snapshots", func(t *testing.T) {
+	evidence.Run(t, "volume_snapshots", func(t *testing.T) {
 		assert.Contains(t, d.shell(t, "", runbook(t, "snapshots.md")[takeSet]), "kept 1 sets")
 	})
-	t.Run("the_probe_and_the_audit_log", func(t *testing.T) {
+	evidence.Run(t, "the_probe_and_the_audit_log", func(t *testing.T) {
 		probes, err := c.Pods(t.Context(), d.namespace, "app=qdrant-slo")
 		require.NoError(t, err)
 		require.Len(t, probes, 1)

@@ -43,12 +43,15 @@ type deployment struct {
 	*release.Release
 	cluster   *cluster.Cluster
 	namespace string
+	evidence  *evidence.Collector
 	// keys are the entries of the Secret: api-key and read-only-api-key.
 	keys map[string]string
 	// shepherd says whether its values turn shepherd and the guard on, as production's do.
 	shepherd bool
 	// keepsProxy leaves the proxy as production's values have it.
 	keepsProxy bool
+	// slowLedgers makes beginLedger what beginSlowLedger is.
+	slowLedgers bool
 	// longestOutage bounds the outage of a ledger's writes, and that of its searches, in each scene. 0 is no bound.
 	longestOutage time.Duration
 	// grpc are addresses of this machine's that lead to any ready pod.
@@ -63,9 +66,9 @@ type deployment struct {
 func prepare(t *testing.T, c *cluster.Cluster) *deployment {
 	t.Helper()
 	namespace := c.Namespace(t)
-	evidence.OnFailure(t, c, namespace)
 	d := &deployment{
-		Release: release.New(t, c, namespace, "q"), cluster: c, namespace: namespace,
+		evidence: evidence.OnFailure(t, c, namespace),
+		Release:  release.New(t, c, namespace, "q"), cluster: c, namespace: namespace,
 		keys: map[string]string{"api-key": randomKey(t), "read-only-api-key": randomKey(t)},
 	}
 	d.writeSecret(t)

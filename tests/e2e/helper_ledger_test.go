@@ -41,6 +41,9 @@ const profileReplicas, profileConsistency = 3, 2
 // beginLedger creates a collection with the profile's factors and starts to write and read it, without pause, until judged.
 func (d *deployment) beginLedger(t *testing.T) *disruption {
 	t.Helper()
+	if d.slowLedgers {
+		return d.beginSlowLedger(t, profileReplicas, profileConsistency)
+	}
 	return d.beginLedgerOf(t, profileReplicas, profileConsistency)
 }
 
@@ -84,6 +87,10 @@ func (d *deployment) createLedgerCollection(t *testing.T, factor, consistency in
 	t.Helper()
 	name := fmt.Sprintf("ledger-%s-%d", strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), factor)
 	request := ledgerCollection(name, ledgerShards(factor), factor, consistency)
+	if d.slowLedgers && !full() {
+		// Each shard then gets a new graph about every 15 seconds, and so several in a rollout.
+		request.OptimizersConfig.IndexingThreshold = new(uint64(2))
+	}
 	if len(d.blockTargets) > 0 && !full() {
 		// Otherwise each large update starts an index build in every replica, which takes up to a whole core.
 		request.OptimizersConfig.IndexingThreshold = new(uint64(16))
@@ -109,6 +116,7 @@ func (d *deployment) startLedger(t *testing.T, config ledger.Config, factor int)
 	t.Helper()
 	l, err := ledger.Start(t.Context(), config)
 	require.NoError(t, err)
+	d.evidence.Timeline(t, l)
 	t.Cleanup(func() { l.Stop() })
 	x := &disruption{Ledger: l, d: d, collection: config.Collection, factor: factor, begin: time.Now()}
 	x.requireWrites(t, "before")

@@ -4,8 +4,10 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -24,14 +28,26 @@ import (
 // testHighAvailability replaces every pod by an upgrade to the values, and kills a server. No request may fail after its
 // retries, and no acknowledged write may be lost.
 func (d *deployment) testHighAvailability(t *testing.T, values ...string) {
-	t.Run("rolling_restart", func(t *testing.T) {
+	evidence.Run(t, "rolling_restart", func(t *testing.T) {
 		x := d.beginLedger(t)
 		away := d.watchAway(t)
 		d.roll(t, values...)
+		x.requireOptimizations(t)
 		away.requireOneByOne(t, 3)
 		x.requireNothingLost(t, 3)
 	})
-	t.Run("process_killed", d.testKilledServer)
+	evidence.Run(t, "process_killed", d.testKilledServer)
+}
+
+// requireOptimizations requires that the servers have optimized the ledger's collection since they started: many faults of a
+// rollout show only beside an optimizer.
+func (x *disruption) requireOptimizations(t *testing.T) {
+	t.Helper()
+	url := x.d.peers(t)[0].Client.URL() + "/collections/" + x.collection + "/optimizations?with=completed"
+	var answer struct{ Result struct{ Completed []any } }
+	require.NoError(t, json.Unmarshal([]byte(resttest.OK(t, x.d.keys["api-key"], http.MethodGet, url, "")), &answer))
+	require.NotEmpty(t, answer.Result.Completed, "optimizations during the rollout")
+	t.Logf("FIGURE %d optimizations, of which the servers list at most 16", len(answer.Result.Completed))
 }
 
 func (d *deployment) testKilledServer(t *testing.T) {
@@ -52,7 +68,7 @@ func TestDisruptions(t *testing.T) {
 	d := install(t, c)
 
 	// A changed setting replaces every pod, one at a time, and each one stops by itself before the next goes.
-	t.Run("rolling_restart", func(t *testing.T) {
+	evidence.Run(t, "rolling_restart", func(t *testing.T) {
 		x := d.beginLedger(t)
 		stops := d.watchStops(t)
 		step(t, "helm upgrade with another setting", func() {
@@ -71,9 +87,9 @@ func TestDisruptions(t *testing.T) {
 
 	d.losePods(t)
 
-	t.Run("node_drain", d.testPodDisruptionBudget)
+	evidence.Run(t, "node_drain", d.testPodDisruptionBudget)
 
-	t.Run("node_stop", func(t *testing.T) {
+	evidence.Run(t, "node_stop", func(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: nodes can be stopped only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}
@@ -90,13 +106,13 @@ func TestDisruptions(t *testing.T) {
 
 // losePods deletes a pod, and kills the server of another one. No acknowledged write may be lost by either.
 func (d *deployment) losePods(t *testing.T) {
-	t.Run("pod_delete", func(t *testing.T) {
+	evidence.Run(t, "pod_delete", func(t *testing.T) {
 		x := d.beginLedger(t)
 		pod := d.Pods(t)[1]
 		step(t, "delete "+pod.Name, func() { d.replace(t, pod) })
 		x.requireNothingLost(t, 3)
 	})
-	t.Run("process_killed", d.testKilledServer)
+	evidence.Run(t, "process_killed", d.testKilledServer)
 }
 
 // replace deletes a pod and waits until another one is ready under its name.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 )
 
 // TestInstall: Given a namespace under Pod Security "restricted" and a Secret with keys; When production's values are installed; Then
@@ -20,19 +21,19 @@ func TestInstall(t *testing.T) {
 	c := requireCluster(t)
 	d := install(t, c)
 
-	t.Run("no_container_was_restarted", func(t *testing.T) {
+	evidence.Run(t, "no_container_was_restarted", func(t *testing.T) {
 		for _, pod := range d.Pods(t) {
 			assert.Zerof(t, pod.Status.ContainerStatuses[0].RestartCount, "%s waits for the peer that it joins through", pod.Name)
 		}
 	})
-	t.Run("each_peer_on_a_node_of_its_own", func(t *testing.T) {
+	evidence.Run(t, "each_peer_on_a_node_of_its_own", func(t *testing.T) {
 		nodes := map[string]string{}
 		for _, pod := range d.Pods(t) {
 			assert.Emptyf(t, nodes[pod.Spec.NodeName], "%s shares its node", pod.Name)
 			nodes[pod.Spec.NodeName] = pod.Name
 		}
 	})
-	t.Run("the_server_is_process_1_and_sees_no_token", func(t *testing.T) {
+	evidence.Run(t, "the_server_is_process_1_and_sees_no_token", func(t *testing.T) {
 		for _, pod := range d.Pods(t) {
 			out, err := c.Bash(t.Context(), d.namespace, pod.Name, `cat /proc/1/comm; grep 'Max open files' /proc/1/limits | awk '{print ($4 == $5)}'; ls /var/run/secrets 2>&1 || true`)
 			require.NoError(t, err)
@@ -40,16 +41,16 @@ func TestInstall(t *testing.T) {
 			assert.Contains(t, out, "No such file", "no service account token")
 		}
 	})
-	t.Run("settings_are_in_force", func(t *testing.T) { testSettings(t, d) })
-	t.Run("keys", func(t *testing.T) { testKeys(t, d) })
-	t.Run("network_policy", func(t *testing.T) { testNetworkPolicy(t, d) })
-	t.Run("vectors", func(t *testing.T) { testVectors(t, d) })
-	t.Run("helm_test", func(t *testing.T) {
+	evidence.Run(t, "settings_are_in_force", func(t *testing.T) { testSettings(t, d) })
+	evidence.Run(t, "keys", func(t *testing.T) { testKeys(t, d) })
+	evidence.Run(t, "network_policy", func(t *testing.T) { testNetworkPolicy(t, d) })
+	evidence.Run(t, "vectors", func(t *testing.T) { testVectors(t, d) })
+	evidence.Run(t, "helm_test", func(t *testing.T) {
 		out := d.Test(t)
 		assert.Contains(t, out, "is one of 3 peers")
 		assert.Contains(t, out, "refused without the key")
 	})
-	t.Run("services_lead_where_they_should", func(t *testing.T) {
+	evidence.Run(t, "services_lead_where_they_should", func(t *testing.T) {
 		for name, ports := range map[string]int{"": 2, "-clients": 2, "-headless": 4} {
 			service := terratest.GetServiceContext(t, t.Context(), d.Kubectl(), d.Fullname()+name)
 			assert.Lenf(t, service.Spec.Ports, ports, "ports of %s", service.Name)
@@ -57,7 +58,7 @@ func TestInstall(t *testing.T) {
 		service := terratest.GetServiceContext(t, t.Context(), d.Kubectl(), d.Fullname())
 		assert.Equal(t, "ClientIP", string(service.Spec.SessionAffinity))
 	})
-	t.Run("logs_are_json_and_the_audit_log_is_written", func(t *testing.T) {
+	evidence.Run(t, "logs_are_json_and_the_audit_log_is_written", func(t *testing.T) {
 		pod := d.Pods(t)[0].Name
 		text, err := c.Logs(t.Context(), d.namespace, pod, "qdrant", false)
 		require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -30,7 +31,7 @@ func TestInterruptions(t *testing.T) {
 	l := d.fillLibraryOf(t, 2, 1)
 
 	// As when two nodes shut down and the hook does not work: the pods are not deleted, and only the signal comes.
-	t.Run("two_servers_get_SIGTERM_at_once", func(t *testing.T) {
+	evidence.Run(t, "two_servers_get_SIGTERM_at_once", func(t *testing.T) {
 		s := l.beginScene(t)
 		pods, away := d.Pods(t)[1:], d.watchAway(t)
 		for _, pod := range pods {
@@ -45,7 +46,7 @@ func TestInterruptions(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("3_to_5_and_the_leader_is_killed", func(t *testing.T) {
+	evidence.Run(t, "3_to_5_and_the_leader_is_killed", func(t *testing.T) {
 		s := l.beginScene(t)
 		leader, _ := d.leaderAndFollower(t)
 		require.NoError(t, d.scale(t.Context(), 5))
@@ -57,7 +58,7 @@ func TestInterruptions(t *testing.T) {
 	})
 
 	// Some network plugins forget the policies of a pod as soon as it is being deleted.
-	t.Run("5_to_4_and_nobody_reaches_the_pod_that_leaves", func(t *testing.T) {
+	evidence.Run(t, "5_to_4_and_nobody_reaches_the_pod_that_leaves", func(t *testing.T) {
 		s := l.beginScene(t)
 		single := d.beginLedgerOf(t, 1, 1)
 		s.tolerated, single.tolerated = 1<<30, 1<<30 // what counts here is what was acknowledged
@@ -78,7 +79,7 @@ func TestInterruptions(t *testing.T) {
 		s.requireNothingLost(t, 4)
 	})
 
-	t.Run("4_to_3_and_the_API_server_is_killed", func(t *testing.T) {
+	evidence.Run(t, "4_to_3_and_the_API_server_is_killed", func(t *testing.T) {
 		s := l.beginScene(t)
 		expectDenials(d.namespace) // an API server that starts knows no roles for a moment
 		d.shepherdScale(t, "3", "--no-wait")

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/objectstore"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -32,7 +33,7 @@ func TestLaterTasks(t *testing.T) {
 	x.judge(t)
 	d.shell(t, "", "kubectl shepherd backup")
 
-	t.Run("a_staging_copy", func(t *testing.T) {
+	evidence.Run(t, "a_staging_copy", func(t *testing.T) {
 		blocks := runbookFrom(t, "staging.md", "")
 		install, restore, refresh := blocks[0], blocks[1], blocks[2]
 		set := regexp.MustCompile(`--set \S+`).FindString(install)
@@ -53,7 +54,7 @@ func TestLaterTasks(t *testing.T) {
 		assert.Equal(t, 2, strings.Count(said, "restored 1 collections"))
 		x.Judge(t.Context(), staging.peers(t)).RequireNoLostWrites(t)
 	})
-	t.Run("tls_for_clients", func(t *testing.T) {
+	evidence.Run(t, "tls_for_clients", func(t *testing.T) {
 		values := keeping("{tls: {mode: strict, p2p: false, issuer: shepherd}, replicas: 3}")
 		require.ErrorContains(t, d.UpgradeE(t, release.Chart, values), "scale the StatefulSet to 0 first")
 		require.NoError(t, d.scale(t.Context(), 0))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -17,7 +18,7 @@ func TestLifecycle(t *testing.T) {
 	t.Parallel()
 	d := installShepherd(t, requireCluster(t))
 	d.losePods(t)
-	t.Run("3_to_5_to_3", func(t *testing.T) {
+	evidence.Run(t, "3_to_5_to_3", func(t *testing.T) {
 		x := d.beginLedger(t)
 		step(t, "3 to 5", func() {
 			d.Upgrade(t, release.Chart, d.values(t, "replicas: 5"))
@@ -32,7 +33,7 @@ func TestLifecycle(t *testing.T) {
 		})
 		x.requireNothingLost(t, 3)
 	})
-	t.Run("lost_volume_healed", func(t *testing.T) {
+	evidence.Run(t, "lost_volume_healed", func(t *testing.T) {
 		x := d.beginLedger(t)
 		pod := d.Pods(t)[2]
 		before := d.peerIDs(t)

@@ -12,6 +12,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
 )
@@ -25,7 +26,7 @@ func TestShepherdBadDays(t *testing.T) {
 	expectDenials(d.namespace)
 	x := d.beginLedgerOf(t, 2, 1)
 
-	t.Run("no_permission", func(t *testing.T) {
+	evidence.Run(t, "no_permission", func(t *testing.T) {
 		bindings := c.RbacV1().RoleBindings(d.namespace)
 		binding, err := bindings.Get(t.Context(), "q-shepherd", metav1.GetOptions{})
 		require.NoError(t, err)
@@ -45,7 +46,7 @@ func TestShepherdBadDays(t *testing.T) {
 		d.awaitOneCluster(t, 3)
 	})
 
-	t.Run("wrong_key", func(t *testing.T) {
+	evidence.Run(t, "wrong_key", func(t *testing.T) {
 		right := d.keys["api-key"]
 		d.keys["api-key"] = randomKey(t)
 		d.writeSecret(t)

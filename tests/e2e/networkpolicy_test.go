@@ -51,7 +51,7 @@ func testNetworkPolicy(t *testing.T, d *deployment) {
 		{"other_pods_of_the_namespace_reach_nothing", d.namespace, nil, nil},
 		{"other_namespaces_reach_nothing", monitoring, map[string]string{"qdrant-client": "true"}, nil},
 	} {
-		t.Run(test.name, func(t *testing.T) {
+		evidence.Run(t, test.name, func(t *testing.T) {
 			t.Parallel() // a refused connection is one that times out
 			answers, err := c.Reach(t.Context(), test.namespace, k8s.PodOptions{Image: c.ProbeImage, Labels: test.labels}, targets...)
 			require.NoError(t, err)
@@ -59,7 +59,7 @@ func testNetworkPolicy(t *testing.T, d *deployment) {
 		})
 	}
 
-	t.Run("prometheus_reaches_the_metrics_alone", func(t *testing.T) {
+	evidence.Run(t, "prometheus_reaches_the_metrics_alone", func(t *testing.T) {
 		t.Parallel()
 		// The values name the namespace by the label that every namespace has; "monitoring" is the documented default.
 		_, err := c.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "monitoring"}}, metav1.CreateOptions{})
@@ -70,14 +70,14 @@ func testNetworkPolicy(t *testing.T, d *deployment) {
 		assert.Equal(t, []string{"6336"}, reached(answers))
 	})
 
-	t.Run("peers_reach_rest_and_p2p_of_each_other", func(t *testing.T) {
+	evidence.Run(t, "peers_reach_rest_and_p2p_of_each_other", func(t *testing.T) {
 		t.Parallel()
 		answers, err := c.ReachFrom(t.Context(), d.namespace, pods[1].Name, targets...)
 		require.NoError(t, err)
 		assert.Equal(t, []string{"6333", "6335"}, reached(answers))
 	})
 
-	t.Run("peers_reach_dns_and_what_further_egress_allows", func(t *testing.T) {
+	evidence.Run(t, "peers_reach_dns_and_what_further_egress_allows", func(t *testing.T) {
 		// The API server is open to every pod; so is a port of a pod that no policy selects.
 		api, err := c.CoreV1().Services("default").Get(t.Context(), "kubernetes", metav1.GetOptions{})
 		require.NoError(t, err)

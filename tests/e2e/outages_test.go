@@ -23,6 +23,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/client/qdrantprocess"
 	"github.com/qdrant-shepherd/shepherd/client/vector"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
@@ -59,20 +60,20 @@ func TestOutages(t *testing.T) {
 	requireNodeContainers(t, c)
 	official := os.Getenv("E2E_OFFICIAL_CHART")
 	require.NotEmpty(t, official, "set E2E_OFFICIAL_CHART to the directory of the official chart")
-	t.Run("default", func(t *testing.T) {
+	evidence.Run(t, "default", func(t *testing.T) {
 		requireImages(t, c, images.Nginx, images.Shepherd)
 		d := prepare(t, c)
 		d.installHardened(t, oneOnEachNode)
 		b := outageBenchmark{entrance: d.enterThrough(t, "q-qdrant-proxy"), chart: release.Chart}
 		b.run(t)
 		b.repeat(t, "leader_stops", b.stopLeader)
-		t.Run("without_handover", func(t *testing.T) {
+		evidence.Run(t, "without_handover", func(t *testing.T) {
 			d.Upgrade(t, release.Chart, keeping("rollout: {transferLeadership: false}"))
 			d.WaitReady(t, 3)
 			b.repeat(t, "leader_stops", b.stopLeader)
 		})
 	})
-	t.Run("official", func(t *testing.T) {
+	evidence.Run(t, "official", func(t *testing.T) {
 		requireImages(t, c, images.QdrantRoot)
 		d := prepare(t, c)
 		d.keys["api-key"] = ""
@@ -101,9 +102,9 @@ func (b outageBenchmark) run(t *testing.T) {
 	inRounds(t, "python_client", func(t *testing.T) { b.measure(t, b.pythonClient(t), 1, b.loseNodeOfClient) })
 	inRounds(t, "new_connections", func(t *testing.T) { b.measure(t, b.unpooled(t), 1, b.loseNodeOfClient) })
 	inRounds(t, "ten_collections", func(t *testing.T) { b.measure(t, b.pooled(t), 10, b.loseNodeOfClient) })
-	t.Run("node_of_a_follower", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.loseNodeOf(false)) })
-	t.Run("killed_server", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.killServer) })
-	t.Run("returning_pod", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.returnAfterTwoMinutes) })
+	evidence.Run(t, "node_of_a_follower", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.loseNodeOf(false)) })
+	evidence.Run(t, "killed_server", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.killServer) })
+	evidence.Run(t, "returning_pod", func(t *testing.T) { b.measure(t, b.pooled(t), 1, b.returnAfterTwoMinutes) })
 }
 
 func (b outageBenchmark) repeat(t *testing.T, name string, happen event) {
@@ -114,7 +115,7 @@ func (b outageBenchmark) repeat(t *testing.T, name string, happen event) {
 func inRounds(t *testing.T, name string, run func(*testing.T)) {
 	t.Helper()
 	for round := range rounds {
-		t.Run(fmt.Sprintf("%s_%d", name, round+1), run)
+		evidence.Run(t, fmt.Sprintf("%s_%d", name, round+1), run)
 	}
 }
 

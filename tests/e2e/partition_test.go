@@ -18,6 +18,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/ledger"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -36,7 +37,7 @@ func TestPartitions(t *testing.T) {
 	createCollection(t, d.connect(t, d.keys["api-key"]), ledger.Collection("everywhere", 1, 3, 1))
 	d.awaitActive(t, "everywhere", 3)
 
-	t.Run("starved_pods_are_not_fenced", func(t *testing.T) {
+	evidence.Run(t, "starved_pods_are_not_fenced", func(t *testing.T) {
 		for _, signal := range []string{"STOP", "CONT"} {
 			for _, pod := range d.Pods(t)[1:] {
 				assert.NoError(t, c.Signal(t.Context(), d.namespace, pod.Name, "shepherd-watch", signal))
@@ -45,7 +46,7 @@ func TestPartitions(t *testing.T) {
 		}
 		d.WaitReady(t, 3)
 	})
-	t.Run("dropped_packets", func(t *testing.T) {
+	evidence.Run(t, "dropped_packets", func(t *testing.T) {
 		verdict, stale := d.partition(t, "DROP", func(pod corev1.Pod) {
 			d.awaitEvent(t, "PeerFenced", pod.Name)
 			_, err := c.WaitPod(t.Context(), d.namespace, pod.Name, "not ready", timeouts.Rollout, func(now *corev1.Pod) bool { return !k8s.Ready(now) })
@@ -59,11 +60,11 @@ func TestPartitions(t *testing.T) {
 		assert.Less(t, stale, 10*time.Second)
 		d.awaitEvent(t, "FenceLifted")
 	})
-	t.Run("refused_connections", func(t *testing.T) {
+	evidence.Run(t, "refused_connections", func(t *testing.T) {
 		_, stale := d.partition(t, "REJECT --reject-with tcp-reset", func(corev1.Pod) {})
 		assert.Less(t, stale, 10*time.Second, "the window in which writes can be lost")
 	})
-	t.Run("the_control_without_the_fence", func(t *testing.T) {
+	evidence.Run(t, "the_control_without_the_fence", func(t *testing.T) {
 		d.roll(t, probes, "fence: {enabled: false}")
 		verdict, stale := d.partition(t, "DROP", func(corev1.Pod) {})
 		assert.NotEmpty(t, verdict.Lost)

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -65,7 +66,7 @@ func TestReplace(t *testing.T) {
 	}
 
 	for ordinal := range byRun(2, 3) { // the third is replaced like the first
-		t.Run(fmt.Sprint("pod_", ordinal), func(t *testing.T) {
+		evidence.Run(t, fmt.Sprint("pod_", ordinal), func(t *testing.T) {
 			s, old := l.beginScene(t), d.claimUIDs(t)
 			if ordinal == 1 {
 				replace(t, ordinal, "--no-wait")
@@ -78,7 +79,7 @@ func TestReplace(t *testing.T) {
 			requireReplaced(t, s, ordinal, old)
 		})
 	}
-	t.Run("a_broken_volume", func(t *testing.T) {
+	evidence.Run(t, "a_broken_volume", func(t *testing.T) {
 		s, old := l.beginScene(t), d.claimUIDs(t)
 		pod := d.Fullname() + "-1"
 		_, stderr, err := c.ExecIn(t.Context(), d.namespace, pod, k8s.Container, "bash", "-c", "echo broken > /qdrant/storage/.shepherd/survived")
@@ -116,7 +117,7 @@ func TestLostNodes(t *testing.T) {
 
 	written := d.beginLedgerOf(t, 2, 1)
 	written.Stop()
-	t.Run("two_nodes", func(t *testing.T) {
+	evidence.Run(t, "two_nodes", func(t *testing.T) {
 		for _, pod := range pods {
 			powerOff(t, pod)
 		}
@@ -136,7 +137,7 @@ func TestLostNodes(t *testing.T) {
 	require.Equal(t, before, d.claimUIDs(t))
 	require.Equal(t, members, d.members(t))
 
-	t.Run("one_node", func(t *testing.T) {
+	evidence.Run(t, "one_node", func(t *testing.T) {
 		s := l.beginScene(t)
 		s.tolerated = toleratedWithoutNode
 		name := "qdrant-storage-" + pods[0].Name

@@ -26,6 +26,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -68,18 +69,18 @@ func TestProxy(t *testing.T) {
 	d.grpc = grpc
 	p.awaitProxy(t, 2)
 
-	t.Run("it_is_the_only_way_in", p.testOnlyWayIn)
-	t.Run("headers_and_ids", p.testIDs)
-	t.Run("an_upload_larger_than_its_memory", p.testUpload)
-	t.Run("checked_requests", p.testChecks)
-	t.Run("errors_of_grpc", func(t *testing.T) {
+	evidence.Run(t, "it_is_the_only_way_in", p.testOnlyWayIn)
+	evidence.Run(t, "headers_and_ids", p.testIDs)
+	evidence.Run(t, "an_upload_larger_than_its_memory", p.testUpload)
+	evidence.Run(t, "checked_requests", p.testChecks)
+	evidence.Run(t, "errors_of_grpc", func(t *testing.T) {
 		_, err := d.connect(t, "wrong").ListCollections(t.Context())
 		assert.Equal(t, codes.Unauthenticated.String(), status.Code(err).String(), "of the server: %v", err)
 		db := d.connect(t, d.keys["api-key"])
 		_, err = db.GetSnapshotsClient().ListFull(t.Context(), &client.ListFullSnapshotsRequest{})
 		assert.Equal(t, codes.PermissionDenied.String(), status.Code(err).String(), "of the proxy: %v", err)
 	})
-	t.Run("pods_that_are_replaced", func(t *testing.T) {
+	evidence.Run(t, "pods_that_are_replaced", func(t *testing.T) {
 		x := d.beginLedgerOf(t, 2, 1)
 		step(t, "a pod of the proxy is deleted", func() {
 			pod := p.pods(t)[0]
@@ -94,7 +95,7 @@ func TestProxy(t *testing.T) {
 		})
 		x.requireNothingLost(t, 3)
 	})
-	t.Run("metrics", func(t *testing.T) {
+	evidence.Run(t, "metrics", func(t *testing.T) {
 		for _, pod := range p.pods(t) {
 			for _, name := range []string{"shepherd_proxy_up", "shepherd_proxy_requests_total"} {
 				value, err := d.metric(t.Context(), pod.Name, name)

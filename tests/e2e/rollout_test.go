@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -35,7 +36,7 @@ func TestShepherdRollouts(t *testing.T) {
 	d := installShepherd(t, c)
 	d.sendLargeUpdates(t)
 
-	t.Run("first_install_without_a_restart", func(t *testing.T) {
+	evidence.Run(t, "first_install_without_a_restart", func(t *testing.T) {
 		for _, pod := range d.Pods(t) {
 			statuses := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 			require.Lenf(t, statuses, 3, "start, watch and the server of %s", pod.Name)
@@ -44,7 +45,7 @@ func TestShepherdRollouts(t *testing.T) {
 			}
 		}
 	})
-	t.Run("helm_test_and_commands", func(t *testing.T) {
+	evidence.Run(t, "helm_test_and_commands", func(t *testing.T) {
 		out := d.Test(t)
 		assert.Contains(t, out, "ok")
 		status, _, err := d.command(t.Context(), "status")
@@ -56,13 +57,13 @@ func TestShepherdRollouts(t *testing.T) {
 	})
 	l := d.fillLibrary(t)
 
-	t.Run("config_and_image_change", func(t *testing.T) {
+	evidence.Run(t, "config_and_image_change", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.roll(t, "performance: {maxSearchThreads: 2}", "image: {tag: v"+images.Version()+"}")
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("a_server_restarts_during_a_stuck_upgrade", func(t *testing.T) {
+	evidence.Run(t, "a_server_restarts_during_a_stuck_upgrade", func(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: a server can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 		}
@@ -73,7 +74,7 @@ func TestShepherdRollouts(t *testing.T) {
 	})
 
 	// Pod 0 can't come back, and pod 2 is deleted: Kubernetes lets it go, the stop gate does not.
-	t.Run("held_back_while_another_pod_is_away", func(t *testing.T) {
+	evidence.Run(t, "held_back_while_another_pod_is_away", func(t *testing.T) {
 		s := l.beginSceneWith(t, d.beginSlowLedger(t, profileReplicas, profileConsistency))
 		away, next := d.Pods(t)[0], d.Pods(t)[2]
 		step(t, away.Name+" can't come back", func() { d.keepAway(t, away) })
@@ -102,7 +103,7 @@ func TestShepherdRollouts(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("two_nodes_drained_at_once", func(t *testing.T) {
+	evidence.Run(t, "two_nodes_drained_at_once", func(t *testing.T) {
 		s := l.beginScene(t)
 		pods := d.Pods(t)[1:]
 		require.Len(t, pods, 2)
@@ -119,7 +120,7 @@ func TestShepherdRollouts(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("all_pods_deleted_at_once", func(t *testing.T) {
+	evidence.Run(t, "all_pods_deleted_at_once", func(t *testing.T) {
 		s := l.beginScene(t)
 		pods := d.Pods(t)
 		away := d.watchAway(t)
@@ -154,7 +155,7 @@ func TestShepherdRollouts(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("without_shepherd_and_with_it_again", func(t *testing.T) {
+	evidence.Run(t, "without_shepherd_and_with_it_again", func(t *testing.T) {
 		s := l.beginScene(t)
 		expectDenials(d.namespace) // a tend that is sent home finds its role gone
 		d.shepherd = false
@@ -165,7 +166,7 @@ func TestShepherdRollouts(t *testing.T) {
 	})
 
 	// Last, for it leaves connections behind that nobody closes.
-	t.Run("a_node_cut_off_for_a_minute", func(t *testing.T) {
+	evidence.Run(t, "a_node_cut_off_for_a_minute", func(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: nodes can be cut off only where they are this machine's containers; unset E2E_KUBECONFIG")
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/decide"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -34,7 +35,7 @@ func TestShepherdScaling(t *testing.T) {
 	d.sendLargeUpdates(t)
 	l := d.fillLibrary(t)
 
-	t.Run("3_to_5_by_upgrade_and_tend_is_killed", func(t *testing.T) {
+	evidence.Run(t, "3_to_5_by_upgrade_and_tend_is_killed", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.Upgrade(t, release.Chart, d.values(t, "replicas: 5"))
 		d.awaitMoving(t, 3, 4)
@@ -43,7 +44,7 @@ func TestShepherdScaling(t *testing.T) {
 		d.awaitBalanced(t, 5)
 		s.requireNothingLost(t, 5)
 	})
-	t.Run("5_to_3_by_upgrade_and_back_by_kubectl_scale_in_the_middle", func(t *testing.T) {
+	evidence.Run(t, "5_to_3_by_upgrade_and_back_by_kubectl_scale_in_the_middle", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.shrink(t, func() error { return d.UpgradeE(t, release.Chart, d.values(t)) })
 		d.awaitMoving(t, 0, 1, 2)
@@ -53,7 +54,7 @@ func TestShepherdScaling(t *testing.T) {
 		d.awaitBalanced(t, 5)
 		s.requireNothingLost(t, 5)
 	})
-	t.Run("5_to_4_and_the_leaving_server_is_killed", func(t *testing.T) {
+	evidence.Run(t, "5_to_4_and_the_leaving_server_is_killed", func(t *testing.T) {
 		if !d.cluster.NodesAreContainers() {
 			t.Skip("SKIP: processes can be killed only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 		}
@@ -66,7 +67,7 @@ func TestShepherdScaling(t *testing.T) {
 		s.requireNothingLost(t, 4)
 	})
 	// One copy of each shard: whatever the leaving peer holds is the only one.
-	t.Run("4_to_3_by_shepherd_scale_with_single_copies", func(t *testing.T) {
+	evidence.Run(t, "4_to_3_by_shepherd_scale_with_single_copies", func(t *testing.T) {
 		s := l.beginScene(t)
 		single := d.beginLedgerOf(t, 1, 1)
 		step(t, "a request that is cancelled half-way", func() {
@@ -88,13 +89,13 @@ func TestShepherdScaling(t *testing.T) {
 	})
 
 	// Without a stale replica, the verdicts above would say nothing about the repairs of tend.
-	t.Run("a_transfer_missed_updates_and_was_repaired", func(t *testing.T) {
+	evidence.Run(t, "a_transfer_missed_updates_and_was_repaired", func(t *testing.T) {
 		events := terratest.ListEventsContext(t, t.Context(), d.Kubectl(), metav1.ListOptions{FieldSelector: "reason=" + decide.PointsReturned})
 		t.Logf("FIGURE %d Events about stale replicas", len(events))
 		assert.NotEmpty(t, events, "no large update has met a transfer")
 	})
 
-	t.Run("a_shrink_that_can_not_work", func(t *testing.T) {
+	evidence.Run(t, "a_shrink_that_can_not_work", func(t *testing.T) {
 		s := l.beginScene(t)
 		for _, shrink := range []func() error{
 			func() error { return d.scale(t.Context(), 1) },

@@ -13,6 +13,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/dev/wordvectors"
 	"github.com/qdrant-shepherd/shepherd/internal/dev/workload"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -28,8 +29,8 @@ func TestSelfHealing(t *testing.T) {
 	d := prepare(t, c)
 	d.installHardened(t)
 
-	t.Run("damaged_files", d.testDamagedFiles)
-	t.Run("too_little_memory", func(t *testing.T) {
+	evidence.Run(t, "damaged_files", d.testDamagedFiles)
+	evidence.Run(t, "too_little_memory", func(t *testing.T) {
 		x := d.beginLedgerOf(t, 3, 2)
 		step(t, "pod 0 alone gets too little, and is killed", func() {
 			d.Upgrade(t, release.Chart, d.hardenedValues(t, "{updateStrategy: {type: OnDelete}, resources: {requests: {memory: 16Mi}, limits: {memory: 16Mi}}}"))

@@ -23,6 +23,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -64,7 +65,7 @@ func TestSoak(t *testing.T) {
 	})
 	end := time.Now().Add(time.Duration(minutes) * time.Minute)
 	for chapter := 1; time.Now().Before(end) && !t.Failed(); chapter++ {
-		t.Run(fmt.Sprintf("chapter_%d", chapter), s.chapter)
+		evidence.Run(t, fmt.Sprintf("chapter_%d", chapter), s.chapter)
 	}
 }
 

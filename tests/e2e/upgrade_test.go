@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/images"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -65,7 +66,7 @@ func TestUpgrades(t *testing.T) {
 	})
 	l := d.fillLibraryOf(t, 2, 1)
 
-	t.Run("the_chart_turned_back_half_way", func(t *testing.T) {
+	evidence.Run(t, "the_chart_turned_back_half_way", func(t *testing.T) {
 		s := l.beginScene(t)
 		first := d.Pods(t)[2]
 		expectDenials(d.namespace) // the new tend runs under the old role for a moment
@@ -79,7 +80,7 @@ func TestUpgrades(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("the_chart", func(t *testing.T) {
+	evidence.Run(t, "the_chart", func(t *testing.T) {
 		s := l.beginScene(t)
 		claims := d.claims(t)
 		d.Upgrade(t, release.Chart, keeping(presentShepherd))
@@ -93,7 +94,7 @@ func TestUpgrades(t *testing.T) {
 		}
 	})
 
-	t.Run("turned_back_half_way", func(t *testing.T) {
+	evidence.Run(t, "turned_back_half_way", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.Upgrade(t, release.Chart, keeping(image(next)))
 		d.awaitVersions(t, map[string]int{version(next): 1, version(previous): 2})
@@ -102,7 +103,7 @@ func TestUpgrades(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("a_server_that_ends_after_20_seconds", func(t *testing.T) {
+	evidence.Run(t, "a_server_that_ends_after_20_seconds", func(t *testing.T) {
 		s := l.beginScene(t)
 		s.tolerated = 10
 		before := uids(d.Pods(t))
@@ -126,7 +127,7 @@ func TestUpgrades(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("to_the_next_minor_version", func(t *testing.T) {
+	evidence.Run(t, "to_the_next_minor_version", func(t *testing.T) {
 		checked, _, err := d.command(t.Context(), "check", "--upgrade", next)
 		require.NoError(t, err, checked)
 		t.Logf("shepherd check --upgrade:\n%s", checked)
@@ -139,7 +140,7 @@ func TestUpgrades(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("quotas", func(t *testing.T) {
+	evidence.Run(t, "quotas", func(t *testing.T) {
 		d.awaitQuota(t, 100)
 		d.Upgrade(t, release.Chart, keeping("strictMode: {maxDiskUsagePercent: 1}"))
 		d.awaitQuota(t, 1)
@@ -170,7 +171,7 @@ func TestUpgrades(t *testing.T) {
 	})
 
 	// All peers have run the new server, so the data may have what the previous one cannot read.
-	t.Run("back_is_refused", func(t *testing.T) {
+	evidence.Run(t, "back_is_refused", func(t *testing.T) {
 		s := l.beginScene(t)
 		d.Upgrade(t, release.Chart, keeping(image(previous)))
 		d.awaitLog(t, "q-qdrant-2", "shepherd-start", timeouts.Rollout, "wait-version", previous[1:strings.LastIndex(previous, ".")])

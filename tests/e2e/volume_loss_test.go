@@ -20,6 +20,7 @@ import (
 
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/timeouts"
@@ -34,7 +35,7 @@ func TestShepherdLosses(t *testing.T) {
 	d := installShepherd(t, c)
 	l := d.fillLibrary(t)
 
-	t.Run("pod_2_loses_its_volume", func(t *testing.T) {
+	evidence.Run(t, "pod_2_loses_its_volume", func(t *testing.T) {
 		s := l.beginScene(t)
 		pod := d.Fullname() + "-2"
 		step(t, "it waits, and nothing is done about it", func() {
@@ -55,7 +56,7 @@ func TestShepherdLosses(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("pod_0_loses_its_volume", func(t *testing.T) {
+	evidence.Run(t, "pod_0_loses_its_volume", func(t *testing.T) {
 		s := l.beginScene(t)
 		lost, err := d.claim(t.Context(), 0)
 		require.NoError(t, err)
@@ -72,7 +73,7 @@ func TestShepherdLosses(t *testing.T) {
 		s.requireNothingLost(t, 3)
 	})
 
-	t.Run("an_old_copy_of_a_volume_is_put_back", func(t *testing.T) {
+	evidence.Run(t, "an_old_copy_of_a_volume_is_put_back", func(t *testing.T) {
 		if !c.NodesAreContainers() {
 			t.Skip("SKIP: volumes can be copied only where nodes are this machine's containers; unset E2E_KUBECONFIG")
 		}
@@ -111,7 +112,7 @@ func TestShepherdLosses(t *testing.T) {
 	})
 
 	// By a mistake of a person's: the server goes on with data that nobody counts any more.
-	t.Run("a_peer_is_removed_by_hand", func(t *testing.T) {
+	evidence.Run(t, "a_peer_is_removed_by_hand", func(t *testing.T) {
 		s := l.beginScene(t)
 		peers := d.peers(t)
 		view, err := peers[1].Client.Cluster(t.Context())
@@ -127,7 +128,7 @@ func TestShepherdLosses(t *testing.T) {
 	})
 
 	// What had its only copy on the lost volume is gone. Nobody but a person says so.
-	t.Run("the_only_copy_is_lost", func(t *testing.T) {
+	evidence.Run(t, "the_only_copy_is_lost", func(t *testing.T) {
 		// The pod stops gracefully, so temporary replicas would save its shards.
 		d.roll(t, "{recovery: {replaceLostVolumes: true}, rollout: {temporaryReplicas: {enabled: false}}}")
 		s := l.beginScene(t)
@@ -162,7 +163,7 @@ func TestShepherdLosses(t *testing.T) {
 	})
 
 	// The last scene: the shard whose two replicas were both on the lost volumes is gone.
-	t.Run("two_of_three_volumes_are_lost", func(t *testing.T) {
+	evidence.Run(t, "two_of_three_volumes_are_lost", func(t *testing.T) {
 		everywhere := d.beginLedger(t)
 		everywhere.Stop()
 		createCollection(t, d.connect(t, d.keys["api-key"]), ledgerCollection("pairs", 3, 2, 1))

@@ -22,6 +22,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/volumesnapshot"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
+	"github.com/qdrant-shepherd/shepherd/tests/internal/evidence"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/needs"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/release"
@@ -85,7 +86,7 @@ func TestVolumes(t *testing.T) {
 		(&library{d: target, collections: l.collections, factor: l.factor}).requireWhole(t)
 	}
 
-	t.Run("a_copy_beside_its_source", func(t *testing.T) {
+	evidence.Run(t, "a_copy_beside_its_source", func(t *testing.T) {
 		before := d.members(t)
 		clone := prepare(t, c)
 		clone.shepherd, clone.keys = true, d.keys
@@ -126,7 +127,7 @@ func TestVolumes(t *testing.T) {
 	})
 	x.Stop() // also if that scene was left out: it must not write into a restored cluster
 
-	t.Run("growth", func(t *testing.T) {
+	evidence.Run(t, "growth", func(t *testing.T) {
 		s := l.beginScene(t)
 		quotas := c.CoreV1().ResourceQuotas(d.namespace)
 		step(t, "a smaller size and a quota are refused before anything changes", func() {
@@ -174,7 +175,7 @@ func TestVolumes(t *testing.T) {
 		d.Uninstall(t)
 		require.NoError(t, c.WaitPodsGone(t.Context(), d.namespace, d.Selector(), timeouts.Rollout))
 	}
-	t.Run("released_volumes_are_attached_again", func(t *testing.T) {
+	evidence.Run(t, "released_volumes_are_attached_again", func(t *testing.T) {
 		last := d.beginLedgerOf(t, 2, 1)
 		last.Stop()
 		volumes := d.shell(t, "", "kubectl get pvc -o jsonpath='{.items[*].spec.volumeName}'")
@@ -192,7 +193,7 @@ func TestVolumes(t *testing.T) {
 		l.requireWhole(t)
 	})
 
-	t.Run("the_set_is_restored_in_place", func(t *testing.T) {
+	evidence.Run(t, "the_set_is_restored_in_place", func(t *testing.T) {
 		uninstall(t)
 		d.shell(t, "", variables+page[restoreInPlace])
 		d.installThree(t, append(source, sized("2Gi"))...)
@@ -200,7 +201,7 @@ func TestVolumes(t *testing.T) {
 		assert.Equal(t, 3, strings.Count(d.shell(t, "", variables+page[reclaimVolumes]), "has the reclaim policy Delete again"))
 	})
 
-	t.Run("an_expired_set_is_deleted", func(t *testing.T) {
+	evidence.Run(t, "an_expired_set_is_deleted", func(t *testing.T) {
 		require.NoError(t, upgrade(sized("2Gi"), "volumeSnapshots: {retention: {within: 1s}}"))
 		assert.Contains(t, d.shell(t, "", page[takeSet]), "kept 1 sets, and deleted 1 ["+set.ID+"]")
 	})

@@ -1,8 +1,8 @@
 // Package evidence collects what explains a failed test while it still exists: objects, events, logs, the Helm
 // releases and each peer's view of its cluster. It writes them into a directory that the output of the test names,
-// with a digest of a few lines.
+// with a digest of a few lines. The logs of pods and containers that were replaced are among them.
 //
-// It collects nothing from a test that passed. Collecting has a separate deadline, never fails a test, and writes no
+// It writes nothing for a test that passed. Collecting has a separate deadline, never fails a test, and writes no
 // secrets: it replaces the values of Secrets wherever they appear.
 package evidence
 
@@ -16,6 +16,8 @@ import (
 	"regexp"
 	"runtime/debug"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,20 +29,60 @@ import (
 type Collector struct {
 	cluster    *cluster.Cluster
 	namespaces []string
+	history    *history
+	test       string
+
+	// lastScene is the name of the last scene for which it has collected.
+	lastScene atomic.Value
 }
+
+// collectors has those of the running tests as its keys.
+var collectors sync.Map
 
 // OnFailure has the evidence of the namespaces collected if the test fails. Call it right after the namespace was made:
 // cleanups run backwards, so it then looks before anything is deleted.
 func OnFailure(t testing.TB, c *cluster.Cluster, namespaces ...string) *Collector {
 	t.Helper()
-	collector := &Collector{cluster: c, namespaces: namespaces}
+	collector := &Collector{cluster: c, namespaces: namespaces, history: newHistory(c.Interface), test: t.Name()}
+	for _, namespace := range namespaces {
+		if err := collector.history.watch(t.Context(), namespace); err != nil {
+			t.Logf("evidence: watching namespace %s: %v", namespace, err)
+		}
+	}
+	collectors.Store(collector, true)
 	directory := directory(t) // ArtifactDir may not be asked for in a cleanup
 	t.Cleanup(func() {
+		collectors.Delete(collector)
 		if t.Failed() {
 			collector.collect(t, directory)
 		}
 	})
 	return collector
+}
+
+// Run is t.Run for a scene in the namespaces of the tests around it. If the scene fails, their evidence is collected at once:
+// before the scene's cleanups heal the cluster, and before the next scene changes it.
+func Run(t *testing.T, name string, scene func(t *testing.T)) bool {
+	t.Helper()
+	return t.Run(name, func(t *testing.T) {
+		defer func() {
+			for key := range collectors.Range {
+				if collector := key.(*Collector); t.Failed() && collector.isDue(t.Name()) {
+					collector.collect(t, directory(t))
+				}
+			}
+		}()
+		scene(t)
+	})
+}
+
+// isDue reports whether a failed scene belongs to the collector's test, and has not just failed by a scene of its own.
+func (c *Collector) isDue(scene string) bool {
+	if !strings.HasPrefix(scene, c.test+"/") {
+		return false
+	}
+	last, _ := c.lastScene.Swap(scene).(string)
+	return !strings.HasPrefix(last, scene+"/")
 }
 
 var unfit = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
@@ -82,7 +124,7 @@ func (c *Collector) collect(t testing.TB, directory func() (string, error)) {
 		return
 	}
 	out := &writer{dir: dir}
-	if err := out.learnSecrets(ctx, c.cluster, c.namespaces); err != nil {
+	if err := out.learnSecrets(ctx, c.cluster, c.namespaces, c.history.secretValues()...); err != nil {
 		// Without the Secrets nothing can be redacted by value, so nothing that may hold them is written.
 		t.Logf("evidence: %v; none is collected", err)
 		return
@@ -98,6 +140,7 @@ func (c *Collector) collect(t testing.TB, directory func() (string, error)) {
 		out.attempt("releases of "+namespace, func() error { return c.releases(out, namespace, &digest) })
 		out.attempt("logs of "+namespace, func() error { return c.logs(ctx, out, namespace) })
 	}
+	out.attempt("earlier logs", func() error { return c.history.writeLogs(out) })
 	out.attempt("objects of the cluster", func() error { return c.clusterObjects(ctx, out) })
 	if len(out.errs) > 0 {
 		_ = out.write("collecting-errors.txt", errors.Join(out.errs...).Error()+"\n")

@@ -71,3 +71,14 @@ func TestView(t *testing.T) {
 		`{"result":{"peer_id":1,"peers":{"1":{},"2":{}},"raft_info":{"term":3,"commit":4,"leader":2,"role":"Follower"},"consensus_thread_status":{"consensus_thread_status":"stopped_with_err"},"message_send_failures":{"http://x":{}}}}`))
 	assert.Equal(t, `no answer to /cluster ("Must provide an API key")`, view("Must provide an API key"))
 }
+
+func TestEachFailedSceneIsCollectedOnce(t *testing.T) {
+	t.Parallel()
+	c := &Collector{test: "TestCore"}
+	assert.False(t, c.isDue("TestCoreOfAnother/scene"))
+	assert.False(t, c.isDue("TestCore"), "its own cleanup collects")
+	assert.True(t, c.isDue("TestCore/availability/restart"))
+	assert.True(t, c.isDue("TestCore/availability/kill"))
+	assert.False(t, c.isDue("TestCore/availability"))
+	assert.True(t, c.isDue("TestCore/budget"))
+}

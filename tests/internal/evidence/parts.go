@@ -177,7 +177,7 @@ func state(state corev1.ContainerState) string {
 	return "-"
 }
 
-// logs writes those of every container, and those of its life before where it was restarted.
+// logs writes those of every container. The history has those of its earlier lives.
 func (c *Collector) logs(ctx context.Context, out *writer, namespace string) error {
 	pods, err := c.cluster.Pods(ctx, namespace, "")
 	if err != nil {
@@ -189,10 +189,6 @@ func (c *Collector) logs(ctx context.Context, out *writer, namespace string) err
 			if status.State.Waiting == nil || status.RestartCount > 0 {
 				text, err := c.cluster.Logs(ctx, namespace, pod.Name, status.Name, false)
 				errs = append(errs, err, out.write(fmt.Sprintf("%s/logs/%s.%s.log", namespace, pod.Name, status.Name), text))
-			}
-			if status.RestartCount > 0 {
-				text, err := c.cluster.Logs(ctx, namespace, pod.Name, status.Name, true)
-				errs = append(errs, err, out.write(fmt.Sprintf("%s/logs/%s.%s.previous.log", namespace, pod.Name, status.Name), text))
 			}
 		}
 	}

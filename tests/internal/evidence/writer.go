@@ -9,6 +9,7 @@ import (
 	"sort"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cluster"
@@ -25,27 +26,32 @@ type writer struct {
 	replacer *strings.Replacer
 }
 
-// learnSecrets reads the values that must not be written, plain and in base64.
-func (w *writer) learnSecrets(ctx context.Context, c *cluster.Cluster, namespaces []string) error {
-	var values []string
+// learnSecrets reads the values that must not be written, beside those that are known from earlier.
+func (w *writer) learnSecrets(ctx context.Context, c *cluster.Cluster, namespaces []string, values ...string) error {
 	for _, namespace := range namespaces {
 		list, err := c.CoreV1().Secrets(namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return fmt.Errorf("reading the Secrets of namespace %s, to redact their values: %w", namespace, err)
 		}
 		for _, secret := range list.Items {
-			if secret.Type == helmReleases {
-				continue
-			}
-			for _, value := range secret.Data {
-				if text := strings.TrimSpace(string(value)); text != "" {
-					values = append(values, text, base64.StdEncoding.EncodeToString(value))
-				}
-			}
+			values = append(values, valuesOf(&secret)...)
 		}
 	}
 	w.replacer = replacer(values)
 	return nil
+}
+
+// valuesOf returns the values of a Secret, plain and in base64.
+func valuesOf(secret *corev1.Secret) (values []string) {
+	if secret.Type == helmReleases {
+		return nil
+	}
+	for _, value := range secret.Data {
+		if text := strings.TrimSpace(string(value)); text != "" {
+			values = append(values, text, base64.StdEncoding.EncodeToString(value))
+		}
+	}
+	return values
 }
 
 // replacer redacts the longest values first, so that one which begins like another leaves no rest. Values of fewer than
