@@ -316,8 +316,13 @@ http {
             proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
         }
         {{- end }}
-        location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+        location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
             {{- include "qdrant.proxy.holdPlace" . | nindent 12 }}
+            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+        }
+        # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
+        location ~ ^/collections/[^/]+/points(/|$) {
+            lingering_time 1s;
             proxy_pass {{ include "qdrant.scheme" . }}://rest;
         }
         # Snapshots have any size, and take their time.

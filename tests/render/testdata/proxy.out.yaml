@@ -326,9 +326,14 @@ data:
             location = /readiness {
                 proxy_pass http://rest/readyz;
             }
-            location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+            location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
                 proxy_ignore_client_abort on; # the server works on
                 lingering_time 1s; # a wrong key with a slow body would keep its place
+                proxy_pass http://rest;
+            }
+            # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
+            location ~ ^/collections/[^/]+/points(/|$) {
+                lingering_time 1s;
                 proxy_pass http://rest;
             }
             # Snapshots have any size, and take their time.
@@ -471,7 +476,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: b52b6b38523387913156178f4eef6ebfbb0149bea54cc3bbd259d2e5f2e59d7d
+        checksum/config: c968b1ecf4ac353c06bee05981369513f7d6c9d75d6e7674b67d8171a2cf347d
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy

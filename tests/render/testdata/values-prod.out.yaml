@@ -460,9 +460,14 @@ data:
                 proxy_connect_timeout 1s;
                 proxy_pass http://rest-searches;
             }
-            location ~ ^/collections/[^/]+/(points|facet)(/|$) {
+            location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
                 proxy_ignore_client_abort on; # the server works on
                 lingering_time 1s; # a wrong key with a slow body would keep its place
+                proxy_pass http://rest;
+            }
+            # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
+            location ~ ^/collections/[^/]+/points(/|$) {
+                lingering_time 1s;
                 proxy_pass http://rest;
             }
             # Snapshots have any size, and take their time.
@@ -681,7 +686,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 86d8a269a3c356a955e797a8b45b561b02668ec8b84b077b3a1d87f53aea4805
+        checksum/config: 5e01bf971176d36bd0228d8b4dffd290eb92c74cd33b9d53a387348e03f012bb
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy

@@ -88,7 +88,7 @@ limit_conn keyless 64;
 {{- end }}
 {{- end }}
 
-{{/* For a location of REST whose requests have a place. */}}
+{{/* For a location of REST whose reads have a place. */}}
 {{- define "qdrant.proxy.holdPlace" -}}
 proxy_ignore_client_abort on; # the server works on
 lingering_time 1s; # a wrong key with a slow body would keep its place
