@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -285,6 +286,8 @@ func (d *deployment) burn(t *testing.T) (stop func()) {
 	query := make([]float32, burnDim)
 	query[0] = 1
 	search := &client.QueryPoints{CollectionName: burnCollection, Query: client.NewQueryDense(query), Params: &client.SearchParams{Exact: new(true)}}
+	// With single searches, the way to the servers would take most of a busy machine's CPU, and they would stay below the target.
+	batch := &client.QueryBatchPoints{CollectionName: burnCollection, QueryPoints: slices.Repeat([]*client.QueryPoints{search}, 32)}
 	ctx, cancel := context.WithCancel(t.Context())
 	var answered, failed atomic.Int64
 	var lastFailure atomic.Value
@@ -292,9 +295,9 @@ func (d *deployment) burn(t *testing.T) (stop func()) {
 	for range 4 {
 		clients.Go(func() {
 			for ctx.Err() == nil {
-				hits, err := db.Query(ctx, search)
+				results, err := db.QueryBatch(ctx, batch)
 				switch {
-				case len(hits) > 0:
+				case len(results) > 0 && len(results[0].GetResult()) > 0:
 					answered.Add(1)
 				case ctx.Err() == nil:
 					failed.Add(1)
@@ -306,7 +309,7 @@ func (d *deployment) burn(t *testing.T) (stop func()) {
 	return func() {
 		cancel()
 		clients.Wait()
-		t.Logf("FIGURE %d searches were answered, and %d failed", answered.Load(), failed.Load())
+		t.Logf("FIGURE %d batches of searches were answered, and %d failed", answered.Load(), failed.Load())
 		assert.Greater(t, answered.Load(), 99*failed.Load(), "answered searches; the last failure had %v", lastFailure.Load())
 	}
 }

@@ -30,6 +30,9 @@ func periodsOf(started time.Time, length time.Duration, writes, searches []reque
 	}
 	times := map[int][]time.Duration{}
 	for _, write := range writes {
+		if write.abandoned {
+			continue
+		}
 		place := placeOf(write)
 		times[place] = append(times[place], write.took)
 		if write.failed {
@@ -37,7 +40,7 @@ func periodsOf(started time.Time, length time.Duration, writes, searches []reque
 		}
 	}
 	for _, search := range searches {
-		if place := placeOf(search); search.failed {
+		if place := placeOf(search); search.failed && !search.abandoned {
 			periods[place].FailedSearches++
 		}
 	}

@@ -15,6 +15,7 @@ func TestARequestCountsInThePeriodInWhichItFellDue(t *testing.T) {
 		{due: at(0), took: 30 * time.Millisecond},
 		{due: at(21), took: time.Second},
 		{due: at(9), took: 5 * time.Second, failed: true},
+		{due: at(31), failed: true, abandoned: true},
 		{due: at(5), took: 10 * time.Millisecond},
 	}
 	searches := []request{{due: at(1)}, {due: at(30), failed: true}}

@@ -33,6 +33,8 @@ type request struct {
 	due    time.Time
 	took   time.Duration
 	failed bool
+	// abandoned is true if it failed because the ledger's context had ended.
+	abandoned bool
 }
 
 func newSteadyStream(config Config) *steadyStream {
@@ -71,14 +73,14 @@ func (s *steadyStream) sendSteadily(
 		select {
 		case underWay <- struct{}{}:
 		default:
-			s.note(requests, due, errTooManyUnderWay)
+			s.note(ctx, requests, due, errTooManyUnderWay)
 			continue
 		}
 		running.Go(func() {
 			defer func() { <-underWay }()
 			bounded, cancel := context.WithDeadline(ctx, due.Add(streamTimeout))
 			defer cancel()
-			s.note(requests, due, send(bounded, turn))
+			s.note(ctx, requests, due, send(bounded, turn))
 		})
 	}
 }
@@ -91,11 +93,11 @@ func timeOf(requests int, rate float64) time.Duration {
 	return time.Duration(float64(requests) * float64(time.Second) / rate)
 }
 
-func (s *steadyStream) note(requests *[]request, due time.Time, err error) {
+func (s *steadyStream) note(ctx context.Context, requests *[]request, due time.Time, err error) {
 	took := time.Since(due)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	*requests = append(*requests, request{due: due, took: took, failed: err != nil})
+	*requests = append(*requests, request{due: due, took: took, failed: err != nil, abandoned: err != nil && ctx.Err() != nil})
 	if err != nil {
 		s.errors.add(err)
 	}
