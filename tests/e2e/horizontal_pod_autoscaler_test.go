@@ -30,7 +30,8 @@ import (
 // it add a pod, which gets its share of the shards.
 func (d *deployment) testHorizontalPodAutoscaler(t *testing.T, values ...string) {
 	// The request is 100m, so the percentage is also the target in millicores. Another request would restart the pods.
-	const target = 140
+	// A server uses about 60m for the ledger, and may get no more than 140m on two busy cores.
+	const target = 100
 	autoscaling := fmt.Sprintf(`
 autoscaling:
   enabled: true

@@ -40,7 +40,8 @@ func periodsOf(started time.Time, length time.Duration, writes, searches []reque
 		}
 	}
 	for _, search := range searches {
-		if place := placeOf(search); search.failed && !search.abandoned {
+		place := placeOf(search)
+		if search.failed && !search.abandoned {
 			periods[place].FailedSearches++
 		}
 	}
