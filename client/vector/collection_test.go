@@ -2,6 +2,7 @@ package vector_test
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -347,4 +348,17 @@ func TestAwaitIndexed(t *testing.T) {
 	cancel()
 	_, err = books.AwaitIndexed(ctx)
 	require.ErrorIs(t, err, context.Canceled)
+}
+
+func TestWhatWouldStopTheClusterIsNotSent(t *testing.T) {
+	t.Parallel()
+	db, _ := connect(t, 1)
+	_, err := vector.Open[Book](t.Context(), db, "many", vector.Segments(1<<20))
+	require.ErrorIs(t, err, vector.ErrInvalid)
+	assert.ErrorContains(t, err, "creating collection many: optimizers_config.default_segment_number: is 1048576")
+	err = db.Raw().CreateCollection(t.Context(), &qdrant.CreateCollection{CollectionName: strings.Repeat("文", 90)})
+	require.ErrorIs(t, err, vector.ErrInvalid)
+	names, err := db.Collections(t.Context())
+	require.NoError(t, err)
+	assert.Empty(t, names)
 }

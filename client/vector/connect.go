@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/qdrant-shepherd/shepherd/client/bounds"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/resolve"
 	"github.com/qdrant-shepherd/shepherd/client/vector/internal/retry"
 )
@@ -298,7 +299,8 @@ func (db *DB) options(m *metrics) []grpc.DialOption {
 	return options
 }
 
-// begin adds the request id to the context of a call, and attaches what is known about the call to its error.
+// begin refuses a call that would stop the cluster. It adds the request id to the context of any other, and attaches what is
+// known about the call to its error.
 func (db *DB) begin(
 	ctx context.Context, method string, request, reply any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
@@ -306,6 +308,9 @@ func (db *DB) begin(
 	case <-db.closed:
 		return ErrClosed
 	default:
+	}
+	if err := bounds.CheckMessage(request); err != nil {
+		return &invalidError{err}
 	}
 	ctx, done := db.observe(ctx, method, request)
 	err := invoke(identify(ctx), method, request, reply, connection, options...)

@@ -269,6 +269,9 @@ func wrap(act string, err error) error {
 	if errors.Is(err, ErrClosed) {
 		return fmt.Errorf("%s: %w", act, ErrClosed)
 	}
+	if invalid, ok := errors.AsType[*invalidError](err); ok {
+		return fmt.Errorf("%s: %w", act, invalid)
+	}
 	e := &Error{Act: act, Attempts: 1, full: retry.Full(err), err: err}
 	if call, ok := errors.AsType[*callError](err); ok {
 		e.Attempts, e.RequestID = call.attempts, call.requestID
