@@ -27,7 +27,7 @@ require (
 	github.com/prometheus/common v0.75.0
 	github.com/prometheus/procfs v0.23.0
 	github.com/prometheus/prometheus v0.316.0
-	github.com/qdrant-shepherd/shepherd/client v0.0.0-20270109044045-e5fb1929160b
+	github.com/qdrant-shepherd/shepherd/client v0.0.0-20270110093223-2c6ba3ad32f9
 	github.com/qdrant/go-client v1.19.0
 	github.com/robfig/cron/v3 v3.0.1
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3

@@ -14,7 +14,9 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -161,6 +163,23 @@ func (c *Client) Ready(ctx context.Context) error {
 // Metrics returns the server's metrics in Prometheus' text format.
 func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
 	return c.call(ctx, "reading metrics", http.MethodGet, "/metrics", nil)
+}
+
+var (
+	openMaps = regexp.MustCompile(`(?m)^\w*process_open_mmaps (\d+)$`)
+	mostMaps = regexp.MustCompile(`(?m)^\w*system_max_mmaps (\d+)$`)
+)
+
+// MemoryMaps returns how many a server uses, and its vm.max_map_count. Each is 0 if the server lacks the metric.
+func (c *Client) MemoryMaps(ctx context.Context) (used, most int, err error) {
+	metrics, err := c.Metrics(ctx)
+	gauge := func(line *regexp.Regexp) (value int) {
+		if match := line.FindSubmatch(metrics); match != nil {
+			value, _ = strconv.Atoi(string(match[1]))
+		}
+		return value
+	}
+	return gauge(openMaps), gauge(mostMaps), err
 }
 
 // Version returns the version of the server. It needs no API key.

@@ -13,6 +13,8 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+
+	"github.com/qdrant-shepherd/shepherd/client/bounds"
 )
 
 // Object is a JSON object that keeps every field, and every number exactly.
@@ -113,9 +115,14 @@ func readTelemetry[T any](ctx context.Context, c *Client, act string, level int,
 // patiently lets the server wait for the consensus longer than its default of 10 seconds.
 const patiently = "?timeout=120"
 
-// CreateCollection creates a collection.
+// CreateCollection creates a collection, unless that would stop the consensus.
 func (c *Client) CreateCollection(ctx context.Context, name string, request Object) error {
-	_, err := c.call(ctx, "creating collection "+name, http.MethodPut, collectionPath(name)+patiently, request)
+	act := "creating collection " + name
+	body, err := json.Marshal(request)
+	if err := errors.Join(err, bounds.CheckName(name), bounds.CheckJSON(body)); err != nil {
+		return fmt.Errorf("%s: %w", act, err)
+	}
+	_, err = c.call(ctx, act, http.MethodPut, collectionPath(name)+patiently, request)
 	return err
 }
 

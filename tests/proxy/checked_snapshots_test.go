@@ -149,12 +149,17 @@ func TestWithoutItsChecksTheProxyRefusesWhatNeedsThem(t *testing.T) {
 	const text = "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"
 	for _, request := range []string{
 		"PATCH /collections/c", "PATCH /%63ollections/c", "DELETE /collections/c/", "DELETE /collections/c/%76ectors/v", "PUT /collections/a%2Fb/vectors/v",
-		"POST /collections/c/%73napshots", "POST /collections/a%2Fb/snapshots", "POST //collections/c/snapshots/%75pload", "PUT /collections/c/snapshots/recover",
+		"POST /collections/c/%73napshots", "POST /collections/a%2Fb/snapshots", "POST //collections/c/snapshots/%75pload",
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		answer := i.send(t, method, path, `{}`)
 		assert.Equal(t, http.StatusServiceUnavailable, answer.StatusCode, request)
 		assert.Contains(t, answer.Text, text, request)
+	}
+	for _, path := range []string{"/collections/new", "/collections/c/shards", "/collections/new/snapshots/recover"} {
+		answer := i.send(t, "PUT", path, `{}`, "X-Skip-Checks", "true")
+		assert.Equal(t, http.StatusServiceUnavailable, answer.StatusCode, path)
+		assert.Contains(t, answer.Text, `cannot check the request: repeat it"`, path)
 	}
 	err := i.grpcClient(t).DeleteCollection(t.Context(), "c")
 	assert.Equal(t, codes.Unavailable, status.Code(err))

@@ -22,11 +22,12 @@ has just stopped.
   "429" "too many requests"
   "502" "no server answers"
   "504" "the server has not answered in time" -}}
-{{- $unchecked := "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true" -}}
+{{- $unchecked := "the proxy cannot check the request: repeat it" -}}
 {{- $readOnly := "this cluster is a standby and refuses writes: send them to the primary" -}}
 {{- $stepsDown := include "qdrant.standby.stepsDown" . -}}
 {{- $steppedDown := "this cluster refuses writes, because the other region was promoted: send them there" -}}
-{{- $grpcWrites := `^/qdrant\.(?!Qdrant/|Snapshots/List|Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$)` -}}
+{{- $reads := include "qdrant.proxy.reads" . | fromJson -}}
+{{- $grpcWrites := printf `^/qdrant\.(?!Qdrant/|Snapshots/List|%s$|Collections/(Get|List\w*|CollectionExists|CollectionClusterInfo)$)` $reads.grpcReads -}}
 worker_processes {{ int $proxy.workers }};
 worker_rlimit_nofile {{ add $connections 1024 }}; # the soft limit is often 1024
 error_log /dev/stderr crit; # lines below this level have whole requests, with their parameters
@@ -103,8 +104,10 @@ http {
         default no-store;
     }
 
+    {{ include "qdrant.proxy.routes" . | indent 4 | trim | replace "\n    \n" "\n\n" }}
+
     # Requests that concern the servers and not the data, by method and path. Everything is refused that is not known.
-    map "$request_method $uri" $refused {
+    map "$request_method $target" $refused {
         {{- if $proxy.administration }}
         default "";
         {{- else }}
@@ -132,7 +135,7 @@ http {
     map "$request_method $request_uri" $writes {
         "~^(GET|HEAD|OPTIONS) " "";
         "~^POST /(peers/|audit/logs$)" "";
-        "~^POST /collections/[^/?#]+/(facet|points(/(count|scroll|(query|search|recommend|discover)(/[a-z]+)*))?)(\?|$)" "";
+        "~^POST /collections/[^/?#]+/{{ $reads.restReads }}(\?|$)" "";
         default yes;
     }
     {{- end }}
@@ -150,27 +153,8 @@ http {
     # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
     map $request_uri $climbs {
         "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
-        {{- if not $proxy.administration }}
-        # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
-        "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
-        {{- end }}
     }
-{{ if $checked }}
-    # The internal location of a request that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
-    map "$http_x_skip_checks $request_method $uri" $route {
-        {{- if $spread }}
-        "~ (PUT /collections/[^/]+|GET /collections/[^/]+/exists)/?$" /proxy/first-pod;
-        {{- end }}
-        "~^true " "";
-        "~ PATCH /collections/" /proxy/checked;
-        "~ DELETE /collections/[^/]+/?$" /proxy/checked;
-        "~(?s) (PUT|DELETE) /collections/.+/vectors/." /proxy/checked;
-        "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" /proxy/checked;
-    }
-    upstream checks {
-        server 127.0.0.1:6341 max_fails=0;
-    }
-{{ end }}
+
     # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
     map "$status$upstream_http_retry_after" $retry_after {
         429 1;
@@ -268,6 +252,9 @@ http {
         if ($climbs) {
             return 403;
         }
+        if ($target = "") {
+            return 403;
+        }
         {{- if $standby }}
         if ($writes) {
             return 403 '{"status":{"error":"{{ $readOnly }}"},"time":0}';
@@ -277,11 +264,9 @@ http {
             return 403 '{"status":{"error":"{{ $steppedDown }}"},"time":0}';
         }
         {{- end }}
-        {{- if $checked }}
         if ($route) {
             rewrite ^ $route last;
         }
-        {{- end }}
 
         proxy_http_version 1.1;
         {{- include "qdrant.proxy.requestHeaders" . | nindent 8 }}
@@ -310,33 +295,37 @@ http {
             proxy_pass {{ include "qdrant.scheme" . }}://rest/readyz;
         }
         {{- if $proxy.spreadSearches }}
-        location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+        location = /proxy/searches {
+            internal;
             {{- include "qdrant.proxy.holdPlace" . | nindent 12 }}
             proxy_connect_timeout 1s;
-            proxy_pass {{ include "qdrant.scheme" . }}://rest-searches;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest-searches$request_uri;
         }
         {{- end }}
-        location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
+        location = /proxy/reads {
+            internal;
             {{- include "qdrant.proxy.holdPlace" . | nindent 12 }}
-            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest$request_uri;
         }
         # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
-        location ~ ^/collections/[^/]+/points(/|$) {
+        location = /proxy/writes {
+            internal;
             lingering_time 1s;
-            proxy_pass {{ include "qdrant.scheme" . }}://rest;
+            proxy_pass {{ include "qdrant.scheme" . }}://rest$request_uri;
         }
         # Snapshots have any size, and take their time.
-        location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
+        location = /proxy/snapshots {
+            internal;
             client_max_body_size 0;
             proxy_read_timeout 1h;
             {{- if $spread }}
             proxy_connect_timeout 4s;
             {{- end }}
-            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }};
+            proxy_pass {{ include "qdrant.scheme" . }}://rest{{ $snapshots }}$request_uri;
         }
         {{- if $checked }}
         {{- if $spread }}
-        # Shepherd sends a delete there too. A server that lags for seconds would still say that the collection exists.
+        # Shepherd sends creations and deletes there too. A server that lags for seconds would still say that the collection exists.
         location = /proxy/first-pod {
             internal;
             proxy_pass {{ include "qdrant.scheme" . }}://rest-snapshots$request_uri;
@@ -356,7 +345,7 @@ http {
         }
         location @unchecked {
             lingering_time 1h;
-            return 503 '{"status":{"error":"{{ $unchecked }}"},"time":0}';
+            return 503 '{"status":{"error":"{{ $unchecked }}$or_skip"},"time":0}';
         }
         {{- end }}
     }
@@ -383,6 +372,15 @@ http {
             internal;
             default_type application/grpc;
             add_header X-Request-Id $id always;
+            {{- if has 502 $statuses }}
+            # The answer has begun, and its header does not fit. With UNAVAILABLE, the client would repeat the call.
+            if ($upstream_bytes_received ~ "\d{4}$") {
+                add_header X-Request-Id $id always;
+                add_header grpc-status 2 always;
+                add_header grpc-message "the server's error is too long for the proxy: send a smaller batch to see it" always;
+                return 200 "";
+            }
+            {{- end }}
             add_header grpc-status {{ $number }} always;
             add_header grpc-message "{{ trimPrefix (printf "%s " $number) $code }}" always;
             {{- if has 429 $statuses }}
@@ -399,6 +397,7 @@ http {
         grpc_read_timeout 5m;
         grpc_send_timeout 5m;
         grpc_socket_keepalive on;
+        grpc_buffer_size 64k; # an error is a header, and can name each point of a batch
         {{- if $secure }}
         {{- include "qdrant.proxy.trust" (dict "root" . "module" "grpc") | nindent 8 }}
         {{- end }}
@@ -420,24 +419,30 @@ http {
         }
         {{- end }}
         {{- if $proxy.spreadSearches }}
-        location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
+        location ~ ^/qdrant\.{{ $reads.grpcSearches }}$ {
             grpc_connect_timeout 1s;
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-searches;
         }
         {{- end }}
         {{- if $checked }}
         {{- if $spread }}
-        location ~ ^/qdrant\.Collections/(Create|CollectionExists)$ {
+        location = /qdrant.Collections/CollectionExists {
             grpc_pass {{ $secure | ternary "grpcs" "grpc" }}://grpc-snapshots;
         }
         {{- end }}
-        location = /status/unchecked {
+        {{- range $name, $remedy := dict "unchecked" ", or send the header X-Skip-Checks: true" "unchecked-creation" "" }}
+        location = /status/{{ $name }} {
             internal;
             default_type application/grpc;
             add_header X-Request-Id $id always;
             add_header grpc-status 14 always;
-            add_header grpc-message "{{ $unchecked }}" always;
+            add_header grpc-message "{{ $unchecked }}{{ $remedy }}" always;
             return 200 "";
+        }
+        {{- end }}
+        # These can stop the consensus, so shepherd reads them even with X-Skip-Checks.
+        location ~ ^/qdrant\.Collections/Create(ShardKey)?$ {
+            {{- include "qdrant.proxy.toChecks" "unchecked-creation" | nindent 12 }}
         }
         location ~ ^/qdrant\.(Collections/(Update|Delete)|Points/(Create|Delete)VectorName)$ {
             {{- include "qdrant.proxy.checkCall" . | nindent 12 }}

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/client/bounds"
 	"github.com/qdrant-shepherd/shepherd/internal/collectionconfig"
 )
 
@@ -23,6 +25,8 @@ type shape struct {
 	// Pattern matches the whole text of a scalar, and Advice says the same in words.
 	Pattern string `json:"pattern,omitempty"`
 	Advice  string `json:"advice,omitempty"`
+	// Most is the largest number, unless it is 0.
+	Most float64 `json:"most,omitempty"`
 	// Required is a key that a new collection needs. Only the chart warns of it: an existing collection has a value.
 	Required string `json:"required,omitempty"`
 	// valid is the compiled Pattern.
@@ -67,6 +71,12 @@ func setting(pattern, advice string) shape {
 	return s
 }
 
+// upTo is a setting with a whole number. The chart needs its bounds as data.
+func upTo(most int, s shape) shape {
+	s.Most, s.Advice, s.setting = float64(most), fmt.Sprintf("%s, at most %d", s.Advice, most), true
+	return s
+}
+
 // oneOf is a setting that has one of the words, which are separated by spaces.
 func oneOf(words string) shape {
 	return setting(strings.ReplaceAll(words, " ", "|"), "one of "+strings.ReplaceAll(words, " ", ", "))
@@ -88,9 +98,17 @@ func ChartRules() ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// CheckSettings returns an error if the config has a value that the server refuses, or several methods of quantization.
+// CheckSettings returns an error if the config has a value that the server refuses or cannot apply, or several methods of
+// quantization.
 func (c Collection) CheckSettings() error {
-	return checker{settings: true}.check(configKeys, "config", map[string]any(c.Config))
+	if err := (checker{settings: true}).check(configKeys, "config", map[string]any(c.Config)); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(c.Config) // it was JSON before
+	if err := bounds.CheckJSON(text); err != nil {
+		return fmt.Errorf("config.%w", err)
+	}
+	return nil
 }
 
 // checker returns the first fault of a value, in the order of the keys.
@@ -124,7 +142,8 @@ func (c checker) checkScalar(s shape, path string, value any) error {
 	if s.setting && !c.settings {
 		return nil
 	}
-	if !s.valid.MatchString(fmt.Sprint(value)) {
+	number, _ := strconv.ParseFloat(fmt.Sprint(value), 64)
+	if !s.valid.MatchString(fmt.Sprint(value)) || s.Most > 0 && number > s.Most {
 		return fmt.Errorf("%s: is %v; set %s", path, value, s.Advice)
 	}
 	return nil

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/qdrant-shepherd/shepherd/client/bounds"
 	"github.com/qdrant-shepherd/shepherd/internal/marks"
 )
 
 var (
 	positive = scalar("[1-9][0-9]*", "a whole number above 0")
+	count    = scalar("[0-9]+", "a whole number")
 	// unpinned is the memory of vectors and payloads.
 	unpinned = oneOf("cold cached")
 )
@@ -41,9 +43,14 @@ var (
 		"payload":            keys("", map[string]shape{"memory": unpinned}),
 		"id_tracker":         keys("", map[string]shape{"memory": oneOf("cold cached pinned")}),
 		"rescoring_strategy": oneOf("auto by_segment by_shard"),
-		"wal_config":         keys("wal_capacity_mb wal_segments_ahead wal_retain_closed", nil),
-		"optimizers_config": keys(`deleted_threshold vacuum_min_vector_number default_segment_number max_segment_size memmap_threshold
-			indexing_threshold flush_interval_sec max_optimization_threads prevent_unoptimized`, nil),
+		"wal_config": keys("", map[string]shape{
+			"wal_capacity_mb": upTo(bounds.MaxLogMB, positive), "wal_segments_ahead": upTo(bounds.MaxSegments, count),
+			"wal_retain_closed": setting("[1-9][0-9]*", positive.Advice),
+		}),
+		"optimizers_config": keys(`deleted_threshold vacuum_min_vector_number max_segment_size memmap_threshold
+			indexing_threshold flush_interval_sec max_optimization_threads prevent_unoptimized`, map[string]shape{
+			"default_segment_number": upTo(bounds.MaxSegments, count),
+		}),
 		"strict_mode_config": keys(`enabled max_query_limit max_timeout unindexed_filtering_retrieve unindexed_filtering_update
 			search_max_hnsw_ef search_allow_exact search_max_oversampling upsert_max_batchsize search_max_batchsize read_rate_limit
 			write_rate_limit max_collection_vector_size_bytes max_collection_payload_size_bytes max_points_count filter_max_conditions
@@ -81,6 +88,9 @@ var errReserved = fmt.Errorf("the name %s is reserved for shepherd; choose anoth
 func (c Collection) validate(name string) error {
 	if name == marks.TokenCollection {
 		return errReserved
+	}
+	if err := bounds.CheckName(name); err != nil {
+		return err
 	}
 	return c.validateRetention()
 }

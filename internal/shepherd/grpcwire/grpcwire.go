@@ -13,9 +13,12 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -29,10 +32,10 @@ const (
 	maxUnzipped = 256 << 10
 )
 
-// Decode reads the one message of a call or an answer, without the fields that its type lacks.
-func Decode(frame []byte, into proto.Message) error {
+// Message returns the one message of a call or an answer.
+func Message(frame []byte) ([]byte, error) {
 	if len(frame) < frameHeader || int(binary.BigEndian.Uint32(frame[1:])) != len(frame)-frameHeader {
-		return errors.New("it is not one message of gRPC")
+		return nil, errors.New("it is not one message of gRPC")
 	}
 	message := frame[frameHeader:]
 	if frame[0] != 0 { // the server accepts no other compression
@@ -41,10 +44,29 @@ func Decode(frame []byte, into proto.Message) error {
 			message, err = io.ReadAll(http.MaxBytesReader(nil, unzipped, maxUnzipped))
 		}
 		if err != nil {
-			return fmt.Errorf("decompressing the message with gzip: %w", err)
+			return nil, fmt.Errorf("decompressing the message with gzip: %w", err)
 		}
 	}
-	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(message, into)
+	return message, nil
+}
+
+// Decode reads a message without the fields that its type lacks. With names of fields, it reads only those, because others can
+// take many times their size in memory.
+func Decode(message []byte, into proto.Message, only ...protoreflect.Name) error {
+	fields := into.ProtoReflect().Descriptor().Fields()
+	for len(message) > 0 {
+		number, _, length := protowire.ConsumeField(message)
+		if length < 0 {
+			return protowire.ParseError(length)
+		}
+		if field := fields.ByNumber(number); field != nil && (only == nil || slices.Contains(only, field.Name())) {
+			if err := (proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}).Unmarshal(message[:length], into); err != nil {
+				return err
+			}
+		}
+		message = message[length:]
+	}
+	return nil
 }
 
 // httpStatuses has the status that REST answers for each code on which a caller depends.
@@ -78,6 +100,9 @@ func Call(ctx context.Context, over http.RoundTripper, server, method string, in
 		return &clusterapi.Error{
 			Act: "calling " + method, Status: cmp.Or(httpStatuses[code], http.StatusInternalServerError), Message: cmp.Or(text, "gRPC status "+strconv.Quote(code)),
 		}
+	}
+	if answer, err = Message(answer); err != nil {
+		return fmt.Errorf("calling %s: %w", method, err)
 	}
 	return Decode(answer, out)
 }

@@ -28,6 +28,9 @@ const (
 type caller struct {
 	Options
 	credentials http.Header
+	maps        *memoryMaps
+	// handshake bounds that of TLS.
+	handshake time.Duration
 }
 
 // credentials returns the headers by which a server admits a client, and names it in the audit log.
@@ -68,22 +71,22 @@ func (c caller) connect(ctx context.Context, among []Addresses, grpc bool, timeo
 }
 
 // transport reads the CA each time, because it rotates, and these requests are rare.
-func (o Options) transport(grpc bool, timeout time.Duration) (transport *http.Transport, scheme string, err error) {
+func (c caller) transport(grpc bool, timeout time.Duration) (transport *http.Transport, scheme string, err error) {
 	transport = &http.Transport{
-		DialContext: (&net.Dialer{Timeout: timeout}).DialContext, TLSHandshakeTimeout: handshakeTimeout,
+		DialContext: (&net.Dialer{Timeout: timeout}).DialContext, TLSHandshakeTimeout: c.handshake,
 		DisableCompression: true, Protocols: &http.Protocols{},
 	}
 	transport.Protocols.SetHTTP1(!grpc)
 	transport.Protocols.SetHTTP2(grpc)
 	transport.Protocols.SetUnencryptedHTTP2(grpc)
-	if o.CAFile == "" {
+	if c.CAFile == "" {
 		return transport, "http", nil
 	}
-	authorities, err := certs.ReadFile(o.CAFile)
+	authorities, err := certs.ReadFile(c.CAFile)
 	if err != nil {
 		return nil, "", err
 	}
-	transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: o.ServerName, MinVersion: tls.VersionTLS12}
+	transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: c.ServerName, MinVersion: tls.VersionTLS12}
 	for _, authority := range authorities {
 		transport.TLSClientConfig.RootCAs.AddCert(authority)
 	}

@@ -13,8 +13,16 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/grpcwire"
 )
 
-// skip is the last remedy of a refusal. nginx reads the header, and keeps such a request away from this process.
+// skip is the last remedy of a refusal. nginx keeps such a request away from this process, unless it could stop the consensus.
 const skip = "send the header X-Skip-Checks: true"
+
+// orSkip returns that remedy for the requests that it keeps away.
+func (k kind) orSkip() string {
+	if k == creation || k == shardKey {
+		return ""
+	}
+	return ", or " + skip
+}
 
 // refusal is an answer instead of the server's.
 type refusal struct {
@@ -25,11 +33,11 @@ type refusal struct {
 func (r refusal) Error() string { return r.message }
 
 // refusalFor turns any error into an answer. What is not known to last can be repeated.
-func refusalFor(err error) refusal {
+func refusalFor(err error, asked kind) refusal {
 	if known, is := errors.AsType[refusal](err); is {
 		return known
 	}
-	return refusal{http.StatusServiceUnavailable, "the proxy cannot check the request, and nothing was changed: " + err.Error() + "; repeat it, or " + skip}
+	return refusal{http.StatusServiceUnavailable, "the proxy cannot check the request, and nothing was changed: " + err.Error() + "; repeat it" + asked.orSkip()}
 }
 
 // refusedKey returns the server's own answer if it has refused the caller's key, and otherwise the error as it is. Each first

@@ -21,23 +21,51 @@ const stepsTimeout = 30 * time.Second
 // errLags marks a peer that has yet to see steps that the receiver has seen.
 var errLags = errors.New("lags behind")
 
-// connectToReceiver refuses the restore of a snapshot over a collection. Qdrant restores it on the receiving server, and sends the
-// other replicas only what their clocks lack. Any write advances those, also one that leaves no point, such as a payload index.
-func (c caller) connectToReceiver(ctx context.Context, collection string) (*connection, error) {
+// connectToReceiver returns a connection to the server for snapshots, unless the restore would do harm.
+func (c caller) connectToReceiver(ctx context.Context, asked request) (*connection, error) {
 	to, err := c.connect(ctx, c.Snapshots, false, snapshotConnectTimeout)
 	if err != nil {
 		return nil, err
 	}
-	exists, err := to.rest().CollectionExists(ctx, collection)
-	if exists {
-		err = refusal{http.StatusConflict, fmt.Sprintf("collection %s exists, and nothing was changed, because a snapshot over it can reach only "+
-			"one replica: restore it under another name, or stop the writers and delete the collection first", collection)}
+	err = requireSafePriority(ctx, to, asked)
+	if err == nil && !asked.skips {
+		err = c.requireNewCollection(ctx, to, asked.collection)
 	}
 	if err != nil {
 		to.close()
 		return nil, refusedKey(err)
 	}
 	return to, nil
+}
+
+// requireSafePriority admits any in a cluster of one peer, where it has no effect. Among several, Qdrant proposes a transfer for
+// "replica" that no peer can apply, and leaves the other replicas empty and Active for "no_sync".
+func requireSafePriority(ctx context.Context, receiver *connection, asked request) error {
+	effect, wrong := map[string]string{"replica": "stop the consensus on all servers", "no_sync": "leave the other replicas empty"}[asked.priority]
+	if !wrong || asked.skips && asked.priority != "replica" {
+		return nil
+	}
+	cluster, err := receiver.rest().Cluster(ctx)
+	if err != nil || len(cluster.Peers) < 2 {
+		return err
+	}
+	return refusal{http.StatusBadRequest, fmt.Sprintf("the proxy refuses the request, and nothing was changed: priority: is %s, which would %s; "+
+		"set snapshot in a cluster of several peers", asked.priority, effect)}
+}
+
+// requireNewCollection refuses a restore over a collection. Qdrant restores it on the receiving server, and sends the other
+// replicas only what their clocks lack. Any write advances those, also one that leaves no point, such as a payload index.
+func (c caller) requireNewCollection(ctx context.Context, receiver *connection, collection string) error {
+	exists, err := receiver.rest().CollectionExists(ctx, collection)
+	if exists {
+		return refusal{http.StatusConflict, fmt.Sprintf("collection %s exists, and nothing was changed, because a snapshot over it can reach only "+
+			"one replica: restore it under another name, or stop the writers and delete the collection first. "+
+			"To add the shards in another peer's snapshot, %s", collection, skip)}
+	}
+	if err != nil {
+		return err
+	}
+	return c.maps.requireRoom(ctx, c)
 }
 
 // awaitRestored returns nil once no replica without the snapshot serves.

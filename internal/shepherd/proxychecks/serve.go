@@ -1,6 +1,7 @@
-// Package proxychecks runs beside the proxy's nginx, and looks at the cluster before the few requests that Qdrant would answer
-// with success and wrong data: a snapshot that lacks shards, and a snapshot that is restored over a collection. It holds the
-// answer to a restore, and to the update or delete of a collection, until all servers agree with it. It has no API key, and asks the servers with the credentials of the caller.
+// Package proxychecks runs beside the proxy's nginx. It refuses the few requests that would stop the cluster, or that Qdrant
+// would answer with success and wrong data: a creation that no server can apply, a snapshot that lacks shards, and a snapshot
+// that is restored over a collection. It holds the answer to a restore, and to the update or delete of a collection, until all
+// servers agree with it. It has no API key, and asks the servers with the credentials of the caller.
 package proxychecks
 
 import (
@@ -24,6 +25,8 @@ import (
 const (
 	maxRequests = 128
 	maxBody     = 256 << 10
+	// maxCreation is the server's default limit. One creation at a time can have more than maxBody, for its metadata.
+	maxCreation = 32 << 20
 	bodyTimeout = 10 * time.Second
 )
 
@@ -45,7 +48,7 @@ type Options struct {
 // Serve answers the requests of nginx, in HTTP/1.1 and gRPC, until the context ends.
 func Serve(ctx context.Context, listener net.Listener, options Options) error {
 	server := &http.Server{
-		Handler:           &handler{Options: options, running: make(chan struct{}, maxRequests)},
+		Handler:           &handler{Options: options, running: make(chan struct{}, maxRequests), large: make(chan struct{}, 1), maps: newMemoryMaps()},
 		ReadHeaderTimeout: bodyTimeout,
 		Protocols:         &http.Protocols{},
 	}
@@ -60,7 +63,8 @@ func Serve(ctx context.Context, listener net.Listener, options Options) error {
 
 type handler struct {
 	Options
-	running chan struct{}
+	running, large chan struct{}
+	maps           *memoryMaps
 }
 
 // ServeHTTP passes a request on after its check, or refuses it.
@@ -76,7 +80,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil || r.Context().Err() != nil {
 		return
 	}
-	answer := refusalFor(err)
+	answer := refusalFor(err, kindOf(r))
 	h.Log.Info("refused a request", "request", r.Header.Get("X-Request-Id"), "path", r.URL.Path, "status", answer.status, "error", err)
 	answer.write(w, r)
 }
@@ -84,32 +88,43 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (h *handler) serve(w http.ResponseWriter, r *http.Request) (err error) {
 	var body []byte
 	if !isUpload(r) {
-		if body, err = readBody(w, r); err != nil {
+		var release func()
+		body, release, err = h.readBody(w, r)
+		defer release()
+		if err != nil {
 			return err
 		}
 		r.Body, r.ContentLength, r.TransferEncoding = io.NopCloser(bytes.NewReader(body)), int64(len(body)), nil
 	}
 	asked, err := parse(r, body)
 	if err != nil {
-		return refusal{http.StatusBadRequest, "the proxy cannot read the request: " + err.Error()}
+		return refusal{http.StatusBadRequest, "the proxy refuses the request, and nothing was changed: " + err.Error()}
 	}
-	c := caller{h.Options, credentials(r.Header)}
+	c := caller{h.Options, credentials(r.Header), h.maps, handshakeTimeout}
 	ctx := r.Context()
 	to, err := c.check(ctx, asked, isGRPC(r))
 	if err != nil {
 		return err
 	}
 	defer to.close()
+	if isUpload(r) && !asked.skips {
+		asked.upload = listUpload(r)
+		defer asked.upload.end()
+	}
 	return forward(w, r, to, func(answer *http.Response) error { return c.hold(ctx, asked, to, answer) })
 }
 
 // check returns the connection on which a request may be sent.
 func (c caller) check(ctx context.Context, asked request, grpc bool) (*connection, error) {
 	switch asked.kind {
+	case creation:
+		return c.connectForCreation(ctx, asked, grpc)
+	case shardKey:
+		return c.connectForShardKey(ctx, asked.collection, grpc)
 	case snapshot:
 		return c.connectToAllShards(ctx, asked.collection, grpc)
 	case restore:
-		return c.connectToReceiver(ctx, asked.collection)
+		return c.connectToReceiver(ctx, asked)
 	case update, vectorName:
 		if err := c.requireSafePeers(ctx); err != nil {
 			return nil, err
@@ -123,6 +138,9 @@ func (c caller) check(ctx context.Context, asked request, grpc bool) (*connectio
 
 // hold delays a server's success until the next request finds it true.
 func (c caller) hold(ctx context.Context, asked request, to *connection, answer *http.Response) error {
+	if answer.StatusCode == http.StatusAccepted {
+		return incomplete(asked.collection, asked.upload.lacks())
+	}
 	if answer.StatusCode != http.StatusOK || cmp.Or(answer.Header.Get("Grpc-Status"), "0") != "0" {
 		return nil
 	}
@@ -132,7 +150,7 @@ func (c caller) hold(ctx context.Context, asked request, to *connection, answer 
 			c.Log.Info("answering before all servers have applied a change", "collection", asked.collection, "error", err)
 		}
 	}
-	if !asked.replaces {
+	if asked.kind != restore || asked.skips {
 		return nil
 	}
 	// The connection takes the next request only after this answer.
@@ -141,7 +159,10 @@ func (c caller) hold(ctx context.Context, asked request, to *connection, answer 
 		return err
 	}
 	answer.Body = io.NopCloser(bytes.NewReader(text))
-	return c.awaitRestored(ctx, to, asked.collection)
+	if err := c.awaitRestored(ctx, to, asked.collection); err != nil {
+		return err
+	}
+	return requireAllShards(ctx, to, asked)
 }
 
 // requireSafePeers refuses a change during the upgrade from Qdrant 1.19.0, in which the proxy is replaced before the servers.
@@ -158,20 +179,32 @@ func (c caller) requireSafePeers(ctx context.Context) error {
 	return nil
 }
 
-func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+// readBody returns a function to call when the body is no longer needed, also with an error.
+func (h *handler) readBody(w http.ResponseWriter, r *http.Request) (body []byte, release func(), err error) {
+	release = func() {}
 	control := http.NewResponseController(w)
 	if err := control.SetReadDeadline(time.Now().Add(bodyTimeout)); err != nil {
-		return nil, err
+		return nil, release, err
 	}
-	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
+	limit, remedy := maxBody, kindOf(r).orSkip()
+	body, err = io.ReadAll(io.LimitReader(r.Body, maxBody+1))
+	if len(body) > maxBody && kindOf(r) == creation {
+		select {
+		case h.large <- struct{}{}:
+			limit, release = maxCreation, func() { <-h.large }
+		default:
+			return nil, release, errors.New("another large creation is being checked")
+		}
+		body, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(body), r.Body), maxCreation+1))
+	}
 	if err != nil {
-		return nil, fmt.Errorf("reading the request: %w", err)
+		return nil, release, fmt.Errorf("reading the request: %w", err)
 	}
-	if len(body) > maxBody {
-		return nil, refusal{http.StatusRequestEntityTooLarge, fmt.Sprintf("the proxy checks requests of up to %d KiB: make it smaller, or %s", maxBody>>10, skip)}
+	if len(body) > limit {
+		return nil, release, refusal{http.StatusRequestEntityTooLarge, fmt.Sprintf("the proxy checks requests of up to %d KiB: make it smaller%s", limit>>10, remedy)}
 	}
 	// The deadline would also end the read by which net/http notices that the caller has gone.
-	return body, control.SetReadDeadline(time.Time{})
+	return body, release, control.SetReadDeadline(time.Time{})
 }
 
 // forward sends a request as nginx would have, unless its caller has gone.

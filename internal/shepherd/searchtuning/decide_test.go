@@ -102,7 +102,6 @@ func TestRoom(t *testing.T) {
 	assert.ErrorContains(t, room{limits, clusterapi.QuotaUsage{Memory: 75}, 0, 0}.check(1), "memory")
 	assert.ErrorContains(t, room{limits, clusterapi.QuotaUsage{Disk: 85}, 0, 0}.check(1), "disk")
 	assert.ErrorContains(t, room{maps: 700, mostMaps: 1000}.check(10), "vm.max_map_count")
-	assert.Equal(t, 7, gauge(openMaps, []byte("# HELP process_open_mmaps 1\nqdrant_process_open_mmaps 7\n")))
 }
 
 func TestWhenSearchesKeepFilteringByAField(t *testing.T) {

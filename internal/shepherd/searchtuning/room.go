@@ -3,8 +3,6 @@ package searchtuning
 import (
 	"context"
 	"errors"
-	"regexp"
-	"strconv"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 )
@@ -36,19 +34,14 @@ func (r room) check(segments int) error {
 	return nil
 }
 
-var (
-	openMaps = regexp.MustCompile(`(?m)^\w*process_open_mmaps (\d+)$`)
-	mostMaps = regexp.MustCompile(`(?m)^\w*system_max_mmaps (\d+)$`)
-)
-
 // checkRoom asks all peers, because any of them may get a replica.
 func (s survey) checkRoom(ctx context.Context, segments int) error {
 	for i, peer := range s.Clients {
-		metrics, err := peer.Metrics(ctx)
+		used, most, err := peer.MemoryMaps(ctx)
 		if err != nil {
 			return err
 		}
-		r := room{maps: gauge(openMaps, metrics), mostMaps: gauge(mostMaps, metrics)}
+		r := room{maps: used, mostMaps: most}
 		if quota := s.states[i].Quota; quota != nil && quota.Limits.Enabled {
 			r.limits = quota.Limits
 			if r.usage, err = peer.QuotaUsage(ctx); err != nil {
@@ -60,12 +53,4 @@ func (s survey) checkRoom(ctx context.Context, segments int) error {
 		}
 	}
 	return nil
-}
-
-// gauge is 0 if the server lacks the metric.
-func gauge(line *regexp.Regexp, metrics []byte) (value int) {
-	if match := line.FindSubmatch(metrics); match != nil {
-		value, _ = strconv.Atoi(string(match[1]))
-	}
-	return value
 }

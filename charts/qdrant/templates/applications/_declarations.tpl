@@ -25,7 +25,7 @@ others. Each template prints one line for each warning.
 {{- $kind := $shape.kind | default "" -}}
 {{- if or (kindIs "invalid" $value) (not $kind) -}}
 {{- else if eq $kind "scalar" -}}
-{{- if not (regexMatch $shape.pattern $text) }}{{ printf "%s: is %s; set %s\n" .path $text $shape.advice }}{{ end -}}
+{{- if or (not (regexMatch $shape.pattern $text)) (and $shape.most (gt (float64 $text) $shape.most)) }}{{ printf "%s: is %s; set %s\n" .path $text $shape.advice }}{{ end -}}
 {{- else if eq $kind "index" -}}
 {{- $params := kindIs "map" $value | ternary $value (dict "type" $value) -}}
 {{- with get $shape.nested (toString $params.type) -}}

@@ -35,12 +35,19 @@ The checks of the proxy: shepherd looks at the cluster before the requests that 
   {{- end }}
 {{- end }}
 
-{{/* For a location of gRPC. An error_page removes all that it would inherit. */}}
+{{/*
+For a location of gRPC, with the name of the status for a sidecar that does not answer. An error_page removes all that it would inherit.
+*/}}
+{{- define "qdrant.proxy.toChecks" -}}
+error_page 429 =200 /status/8;
+error_page 408 504 =200 /status/4;
+error_page 500 502 503 =200 /status/{{ . }};
+grpc_pass grpc://checks;
+{{- end }}
+
+{{/* The same for a call whose check the client may skip. */}}
 {{- define "qdrant.proxy.checkCall" -}}
 if ($http_x_skip_checks != true) {
-    error_page 429 =200 /status/8;
-    error_page 408 504 =200 /status/4;
-    error_page 500 502 503 =200 /status/unchecked;
-    grpc_pass grpc://checks;
+    {{- include "qdrant.proxy.toChecks" "unchecked" | nindent 4 }}
 }
 {{- end }}

@@ -32,12 +32,11 @@ a small request. More than two pods share the places of two, because the servers
 {{/* For the block http. limit_conn skips a request whose key is empty. */}}
 {{- define "qdrant.proxy.overloadZones" -}}
 # The requests that read or write points. All others have no such limit.
-map "$request_method $uri" $work {
-    "~^POST /qdrant\.Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$" searches;
-    "~^POST /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
-    "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/.*)?)?)/*$" searches;
-    "~^GET /collections/[^/]+/points/" searches;
-    "~^(PUT|POST) /collections/[^/]+/points(/|$)" writes;
+map "$route $target" $work {
+    "~^/proxy/(searches|reads) " searches;
+    "~^/proxy/writes " writes;
+    "~^ /qdrant\.{{ (include "qdrant.proxy.reads" . | fromJson).grpcReads }}$" searches;
+    "~^ /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
 }
 # limit_conn would also skip a key of more than 255 bytes. The end of a token is its signature.
 map $key $signature {
