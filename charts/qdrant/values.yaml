@@ -104,6 +104,11 @@ cluster:
   enabled: true
   # -- Start in cluster mode on collections that were created without it. Qdrant can erase such a collection later.
   allowUnclusteredData: false
+  # -- Without shepherd: the indexes of entries of the consensus that no server can apply, in ascending order. A server that
+  # starts with one of them as its next entry skips it. Take only the entries that docs/operations/stuck-consensus.md names.
+  # @type: []int64
+  # @min: 1
+  skipEntries: []
   # -- Milliseconds between two ticks of the consensus. Peers replace the leader after 20 to 40 ticks without a message
   # from it. Use the same value on every peer.
   # @min: 10
@@ -537,6 +542,7 @@ optimizers:
   # 0: from 2 to 8, by the number of CPUs. Fewer segments improve throughput, more segments improve the latency of a
   # single query.
   # @min: 0
+  # @max: 65530
   defaultSegmentNumber: 0
   # -- Maximum size of an optimized segment, in KiB. It bounds what is rewritten when new points get their graph.
   # null: what a build of 384 dimensions fits into a third of the memory limit, or without one the server's default.
@@ -609,9 +615,11 @@ performance:
 wal:
   # -- Size of each log file, in MiB. The server refuses writes when the volume has less than twice this space free.
   # @min: 1
+  # @max: 262144
   capacityMb: 32
   # -- Log files to create in advance.
   # @min: 0
+  # @max: 65530
   segmentsAhead: 0
   # -- Full log files that each shard of a new collection keeps. With `backup.incremental.log`, they must hold the writes
   # between two backups, and with a standby those of its longest outage.

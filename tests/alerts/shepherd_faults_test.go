@@ -37,6 +37,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/ports"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/connect"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/shepherdtest"
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/certificatetest"
@@ -74,6 +75,7 @@ var shepherdFaults = map[string]fault{
 	"a-lost-volume":                {happen: lostVolume},
 	"a-peer-without-a-pod":         {happen: peerWithoutPod},
 	"an-only-copy-leaves":          {happen: onlyCopyLeaves},
+	"a-stuck-consensus":            {happen: stuckConsensus},
 	"an-old-certificate":           {happen: oldCertificate},
 	"an-unfit-certificate":         {happen: unfitCertificate},
 	"a-rotten-backup":              {happen: rottenBackup},
@@ -407,6 +409,17 @@ func onlyCopyLeaves(t *testing.T, r *release) {
 		m.Cluster.Server(2).Stop()
 		m.changeSet(t, func(set *appsv1.StatefulSet) { set.Spec.Replicas = new(int32(2)) })
 	}, "ShepherdDrainBlocked")
+}
+
+// stuckConsensus has the reports of two sidecars. tests/faults has real ones.
+func stuckConsensus(t *testing.T, r *release) {
+	m := r.managed(t, 3, qdranttest.Options{})
+	claims := kube.New(m.API, kube.Names{Namespace: shepherdtest.Namespace, StatefulSet: shepherdtest.StatefulSet})
+	r.fires(t, func() {
+		for ordinal := range 2 {
+			require.NoError(t, claims.AnnotateClaim(t.Context(), ordinal, map[string]*string{protocol.AnnotationPendingEntry: new(protocol.Entry{Index: 7}.String())}))
+		}
+	}, "ShepherdConsensusStuck")
 }
 
 // stopMustWait has a pod with an only copy that is deleted: its sidecar holds the stop, until the longest time is over.

@@ -197,3 +197,18 @@ func TestAStoredCopy(t *testing.T) {
 	assert.Contains(t, said, "copied 0 documents and deleted 1")
 	assert.NotContains(t, said, "vector verify")
 }
+
+func TestStoredDecisionsToSkipEntries(t *testing.T) {
+	t.Parallel()
+	var stored struct{ Annotations, Data map[string]string }
+	require.NoError(t, json.Unmarshal(read(t, formats, "skipped-entries.json"), &stored))
+	skips, err := protocol.ReadSkips(stored.Data)
+	require.NoError(t, err)
+	creation, decided := skips.Find(protocol.ParseEntry(stored.Annotations[protocol.AnnotationPendingEntry]).EntryID)
+	require.True(t, decided)
+	assert.Equal(t, protocol.EntryID{Index: 31, Term: 2, Digest: "0123456789abcdef"}, creation.EntryID)
+	assert.EqualValues(t, 7, skips[1].Receiver)
+	written := map[string]string{}
+	skips.Write(written)
+	assert.JSONEq(t, stored.Data[protocol.KeySkips], written[protocol.KeySkips])
+}

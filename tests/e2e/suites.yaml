@@ -92,6 +92,12 @@ suites:
     uses:
       - "q-shepherd: delete pods"
       - "q-shepherd: get persistentvolumeclaims"
+  - name: consensus
+    subject: a request past the proxy that stops the consensus, and the way back
+    minutes: 5
+    tests: [TestStuckConsensus, TestStuckConsensusWithoutShepherd]
+    uses:
+      - "q-qdrant: get configmaps"
   - name: healing
     subject: damaged files, too little memory and too few replicas, on the default installation
     minutes: 14

@@ -151,7 +151,7 @@ func (p *pod) execShepherd(name string, command ...string) *childprocess.Process
 	container := containers[slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == name })]
 	self, err := os.Executable()
 	require.NoError(p.t, err)
-	env := []string{apiVariable + "=" + p.release.api, "SHEPHERD_STORAGE=" + p.path("storage"), "SHEPHERD_LOG_FORMAT=text"}
+	env := []string{apiVariable + "=" + p.release.api, "SHEPHERD_STORAGE=" + p.path("storage"), "SHEPHERD_LOG_FORMAT=text", "SHEPHERD_STATE_CONFIGMAP=q-tend"}
 	if len(command) == 0 {
 		command = container.Args
 	}

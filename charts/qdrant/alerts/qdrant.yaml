@@ -151,7 +151,8 @@ groups:
             ready, so clients still reach it.
           runbook: >-
             GET /cluster on this instance shows the error (consensus_thread_status). If the peer was removed from the
-            cluster, give it an empty volume; otherwise restart it.
+            cluster, give it an empty volume. If it has pending operations, run /shepherd skip-entry before any restart.
+            Otherwise restart it.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantConsensusStopped.md
 
       # A sample of a server that shuts down is no failure: more than a minute of the last ten is. Without the second
@@ -184,8 +185,8 @@ groups:
             {{ $value }} committed operations have not been applied for 5 minutes, so this peer has an outdated view of
             collections and replicas.
           runbook: >-
-            Check the log of the instance for consensus errors, and check for a busy or full disk. Restart the peer if
-            the number does not fall.
+            Check the log of the instance for consensus errors, and check for a busy or full disk. If the number does
+            not fall, run /shepherd skip-entry before any restart, because the peer may not start again.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantConsensusPending.md
 
       # Each election raises the term. A restart of the leader costs one, so a rollout of a few pods stays below.

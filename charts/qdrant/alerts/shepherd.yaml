@@ -286,8 +286,23 @@ groups:
             replication factor that needs every peer, or an only copy on a peer that does not respond.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdDrainBlocked.md
 
+      # The sidecars have waited already.
+      - alert: ShepherdConsensusStuck
+        expr: max by (namespace, job) (shepherd_blocked{job="shepherd", reason="ConsensusStuck"}) > 0
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: The Qdrant servers do not get past an entry of the consensus
+          description: >-
+            No collection and no replica can change, and writes fail as soon as one server is away. A server that
+            restarts may not start again.
+          runbook: >-
+            Look at the disks, and run /shepherd skip-entry before any restart. It shows the entry, and asks.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdConsensusStuck.md
+
       - alert: ShepherdNeedsAttention
-        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+        expr: max by (namespace, job, reason) (shepherd_blocked{job="shepherd", reason!="ConsensusStuck", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
         for: 15m
         labels:
           severity: warning

@@ -114,6 +114,8 @@ untested_minor={{ include "qdrant.untestedMinor" .root | squote }}
 {{ .root.Files.Get "files/check-volume.sh" | trim }}
 
 {{ tpl (.root.Files.Get "files/isolate-replicas.sh.tpl") . | trim }}
+
+{{ tpl (.root.Files.Get "files/skip-entries.sh.tpl") . | trim }}
 {{- if .shepherd }}
 
 # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
@@ -211,7 +213,7 @@ end_old_diversions() {
 wake=/qdrant/init/wake
 [ -p "$wake" ] || mkfifo "$wake" || true
 enforce() {
-  until fenced || has_active_dummy; do
+  until fenced || entry_verdict skip || has_active_dummy; do
     kill -0 "$server" || return 0
     {{- if include "qdrant.divertsPeers" .root }}
     end_old_diversions
@@ -238,6 +240,7 @@ while :; do
     if ends; then exit 0; fi
     sleep 0.5
   done
+  if entry_verdict skip; then skip_entry "$pending"; fi
   ./qdrant "${arguments[@]}" "$@" &
   server=$!
   enforce >/dev/null 2>&1 &
@@ -249,9 +252,11 @@ while :; do
     wait "$server" || code=$?
     kill -0 "$server" 2>/dev/null || break
   done
-  if failed_to_load && [ "$tried" = no ]; then
+  if failed_to_load && server='' && await_skip; then
+    tried=no
+  elif failed_to_load && [ "$tried" = no ]; then
     say 'the server has failed to start: trying again without the replicas that it cannot load'
-    server='' tried=yes
+    tried=yes
     unload_unloadable "$@"
   elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
     break

@@ -99,6 +99,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("clear-lone-writes", "List the times in which acknowledged writes may have been lost, or clear them", none, &clearLoneWritesOptions{}),
 		cmd("clear-undone-writes", "List the times in which an optimization may have undone writes, or clear them", none, &clearUndoneWritesOptions{}),
 		cmd("recover-majority POD", "Recover the cluster from one surviving peer after a majority of the peers is permanently lost", one, &recoverMajorityOptions{}),
+		cmd("skip-entry", "Skip the entries of the consensus that no server can apply", none, &skipEntryOptions{}),
 		cmd("standby", "Show how current a standby is, promote it, or rejoin a primary", onlySubCommands, &standbyStatusOptions{},
 			cmd("status", "Show the age of each collection's copy", none, &standbyStatusOptions{}),
 			cmd("promote", "Wait for the primary's last writes, then stop following", none, &promoteOptions{}),

@@ -145,6 +145,12 @@ repeated the deletes of those times. It changes no data, and a span that has end
 volumes of most peers are lost for good. It asks before it begins.`,
 		`  kubectl shepherd recover-majority q-qdrant-0`,
 	},
+	"skip-entry": {
+		`Shows the committed entry of the consensus that the servers do not get past, and asks before it lets them skip it.
+It skips only the creation of a collection, or a transfer, whose own values show that it can never apply. The servers
+restart for each entry. It also works while they do not start, and continues after an interruption.`,
+		`  kubectl shepherd skip-entry`,
+	},
 	"standby": {
 		`A standby is a read-only copy of a cluster in another region. Without a sub-command, this shows how old that
 copy is.`,

@@ -45,7 +45,9 @@ func (s *session) printf(format string, args ...any) error {
 
 // answer reads the reply to a question. The end of the input counts as no.
 func (s *session) answer() string {
-	line, _ := bufio.NewReader(s.In).ReadString('\n')
+	lines := bufio.NewReader(s.In)
+	s.In = lines // it may have read the next answer too
+	line, _ := lines.ReadString('\n')
 	return strings.TrimSpace(line)
 }
 

@@ -127,7 +127,7 @@ func flagWords(set *pflag.FlagSet, args []string) int {
 func (in *Invocation) route(cmd *cobra.Command) error {
 	path, given := strings.Fields(cmd.CommandPath())[1:], cmd.Flags().Changed
 	is := func(names ...string) bool { return slices.Contains(names, strings.Join(path, " ")) }
-	in.Input = is("accept-loss", "create-index", "recover-majority", "replace")
+	in.Input = is("accept-loss", "create-index", "recover-majority", "replace", "skip-entry")
 	for _, name := range []string{"file", "replay", "identity-file"} {
 		in.Input = in.Input || given(name) && namesInput(cmd.Flag(name).Value)
 	}

@@ -37,6 +37,7 @@ func (o *watchOptions) addFlags(f *flags) {
 	f.StringVar(&o.config.WALListen, "wal-listen", "", "address on which to serve the WAL to backups, which expect port "+ports.WAL+"; it needs an API key")
 	f.StringVar(&o.config.ChangesListen, "changes-listen", "", "address on which to tell a standby the ids in the WAL; the proxy expects port "+ports.Changes)
 	o.addLease(f)
+	f.StringVar(&o.stateConfigMap, "state-configmap", "", "ConfigMap with the state of tend, which has the decisions of skip-entry")
 	f.duration(&o.config.MaxWait, "max-wait", watch.DefaultMaxWait, "maximum time to delay the termination of the pod")
 	f.duration(&o.config.CopyWait, "temporary-replicas-wait", 0, "how long a stop waits for temporary second replicas of its shards; 0: it asks for none")
 	f.BoolVar(&o.transferLeadership, "transfer-leadership", false, "a leader hands over to another peer before a permitted stop")

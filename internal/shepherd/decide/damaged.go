@@ -85,11 +85,14 @@ func stoppedConsensus(p topology.ClusterState) (notes []Note) {
 		if !m.Answers || m.Working || removed {
 			continue
 		}
-		page := "docs/alerts/QdrantConsensusStopped.md"
-		if slices.ContainsFunc(p.Replicas(m.ID), unloaded) {
+		remedy, page := "delete its pod", "docs/alerts/QdrantConsensusStopped.md"
+		switch {
+		case slices.ContainsFunc(p.Replicas(m.ID), unloaded):
 			page = "docs/operations/damaged-files.md"
+		case m.Raft.PendingOperations > 0:
+			remedy = "look at its disk, and run shepherd skip-entry before any restart"
 		}
-		text := fmt.Sprintf("the consensus of %s has stopped: if that lasts, delete its pod (%s)", m, page)
+		text := fmt.Sprintf("the consensus of %s has stopped: if that lasts, %s (%s)", m, remedy, page)
 		notes = append(notes, Note{Reason: ConsensusStopped, Subject: m.String(), Text: text, Warning: true})
 	}
 	return notes

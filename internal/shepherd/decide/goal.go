@@ -32,6 +32,7 @@ func Goals(f Snapshot, p topology.ClusterState, h History, s Settings) (plan.Goa
 	notes = append(notes, enterMembers(w, f, p, s, staying, replacement)...)
 	notes = append(notes, replacement.notes...)
 	notes = append(notes, damagedShards(p, w.Recreate)...)
+	notes = append(notes, pendingEntryNotes(f)...)
 	notes = append(notes, stoppedConsensus(p)...)
 	notes = append(notes, failingRevision(f, p.At)...)
 	notes = append(notes, unsafeTimeouts(p, s.PeerTimeout)...)

@@ -47,12 +47,13 @@ func (f Snapshot) witnesses(m topology.Member, reportOf func(kube.Claim) protoco
 	return pods
 }
 
-// UncleanStarts returns when each peer last started after a power loss, if it ever has.
+// UncleanStarts returns when each peer last started after a power loss, if it ever has. A skipped entry counts as one of all
+// peers: while the consensus stood still, no replica could become Dead for a write that it missed.
 func (f Snapshot) UncleanStarts() map[clusterapi.PeerID]time.Time {
-	starts := map[clusterapi.PeerID]time.Time{}
+	starts, skipped := map[clusterapi.PeerID]time.Time{}, f.lastSkip()
 	for _, claim := range f.Claims {
-		if !claim.UncleanStart.IsZero() {
-			starts[claim.Peer] = claim.UncleanStart
+		if last := slices.MaxFunc([]time.Time{claim.UncleanStart, skipped}, time.Time.Compare); !last.IsZero() {
+			starts[claim.Peer] = last
 		}
 	}
 	return starts

@@ -53,6 +53,8 @@ const (
 	OptimizationCancelled = "OptimizationCancelled"
 
 	ConsensusStopped = "ConsensusStopped"
+	ConsensusStuck   = "ConsensusStuck"
+	SkipUnfinished   = "SkipUnfinished"
 	UnsafeTimeout    = "UnsafeTimeout"
 	RolloutStuck     = "RolloutStuck"
 

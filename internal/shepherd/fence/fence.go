@@ -248,12 +248,16 @@ func (f *Fence) begin(why string, now time.Time) {
 	if err := os.WriteFile(f.path(), text, 0o644); err != nil {
 		f.options.Log.Error("fencing the server: "+err.Error(), "error", err.Error())
 	}
-	// Without a reader, process 1 finds the file within half a second.
+	f.Wake()
+	f.options.Log.Warn("fencing the server: "+why, "reason", f.state.Reason())
+}
+
+// Wake makes process 1 of the server look at the shared files at once. Without a reader, it does so within half a second.
+func (f *Fence) Wake() {
 	if pipe, err := os.OpenFile(filepath.Join(f.options.ServerFiles, WakeFile), os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
 		_, _ = pipe.WriteString("\n")
 		_ = pipe.Close()
 	}
-	f.options.Log.Warn("fencing the server: "+why, "reason", f.state.Reason())
 }
 
 func (f *Fence) lift(why string, now time.Time) {

@@ -197,6 +197,7 @@ func readClaim(names Names, object *corev1.PersistentVolumeClaim) (Claim, error)
 	claim.MutePeers = protocol.ParseLostPeers(object.Annotations[protocol.AnnotationMutePeers])
 	claim.LostPeers = protocol.ParseLostPeers(object.Annotations[protocol.AnnotationLostPeers])
 	claim.UncleanStart, _ = time.Parse(time.RFC3339, object.Annotations[protocol.AnnotationUncleanStart]) // any other text is none
+	claim.PendingEntry = protocol.ParseEntry(object.Annotations[protocol.AnnotationPendingEntry])
 	claim.Free, claim.Size = parseSpace(object.Annotations[protocol.AnnotationSpace])
 	var err error
 	if claim.Peer, err = peerAnnotation(object, protocol.AnnotationPeer); err != nil {

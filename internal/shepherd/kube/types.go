@@ -164,6 +164,8 @@ type Claim struct {
 	// LostPeers, MutePeers and UncleanStart are zero without their annotations.
 	LostPeers, MutePeers protocol.LostPeers
 	UncleanStart         time.Time
+	// PendingEntry is zero without its annotation.
+	PendingEntry protocol.Entry
 }
 
 // OpenLoneWrites returns the spans that no operator has cleared.

@@ -213,3 +213,5 @@ func (a *apiServer) remove(pod string, deleting bool) {
 	defer a.mu.Unlock()
 	a.deleting[pod] = deleting
 }
+
+func (*apiServer) State(context.Context) (map[string]string, error) { return map[string]string{}, nil }

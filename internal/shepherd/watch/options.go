@@ -27,6 +27,8 @@ type Kubernetes interface {
 	Claim(ctx context.Context, ordinal int) (claim kube.Claim, found bool, err error)
 	// AnnotateClaim sets annotations of the claim of an ordinal; a nil value removes one.
 	AnnotateClaim(ctx context.Context, ordinal int, annotations map[string]*string) error
+	// State returns the data of tend's ConfigMap.
+	State(ctx context.Context) (map[string]string, error)
 }
 
 // Permit is the stop permit: a Lease that one pod at a time holds while it restarts.

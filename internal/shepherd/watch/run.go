@@ -90,6 +90,7 @@ func Run(ctx context.Context, options Options) error {
 		background.Go(func() { w.followNodeFailures(ctx) })
 	}
 	background.Go(func() { w.followPreserved(ctx) })
+	background.Go(func() { w.followPendingEntries(ctx) })
 	ticker := time.NewTicker(w.options.Interval)
 	defer ticker.Stop()
 	for {

@@ -1016,3 +1016,5 @@ func TestRun(t *testing.T) {
 	o.Pod = "other"
 	require.ErrorContains(t, Run(t.Context(), o), "reading the ordinal")
 }
+
+func (*apiServer) State(context.Context) (map[string]string, error) { return map[string]string{}, nil }

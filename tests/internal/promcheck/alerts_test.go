@@ -429,6 +429,10 @@ var alertCases = map[string]struct {
 			tend("shepherd_replicas", `, collection="docs", state="Unknown"`, "1x20 stale"),
 		},
 	},
+	"ShepherdConsensusStuck": {
+		fires:  []string{tend("shepherd_blocked", `, reason="ConsensusStuck"`, "1x90")},
+		silent: []string{tend("shepherd_blocked", `, reason="LostVolume"`, "1x90"), tend("shepherd_blocked", `, reason="ConsensusStuck"`, "0x90")},
+	},
 	"ShepherdDrainBlocked": {
 		fires:  []string{tend("shepherd_blocked", `, reason="DrainBlocked"`, "3x90")},
 		silent: []string{tend("shepherd_blocked", `, reason="LostVolume"`, "1x90"), tend("shepherd_blocked", `, reason="DrainBlocked"`, "1x5 0x85")},
@@ -437,6 +441,7 @@ var alertCases = map[string]struct {
 		fires: []string{tend("shepherd_blocked", `, reason="LostVolume"`, "1x90"), tend("shepherd_blocked", `, reason="PodWaits"`, "1x90")},
 		silent: []string{
 			// These have alerts of their own.
+			tend("shepherd_blocked", `, reason="ConsensusStuck"`, "1x90"),
 			tend("shepherd_blocked", `, reason="DrainBlocked"`, "1x90"), tend("shepherd_blocked", `, reason="KeyRefused"`, "1x90"), tend("shepherd_blocked", `, reason="PeerFull"`, "1x90"),
 			tend("shepherd_blocked", `, reason="LostVolume"`, "1x10 0x80"),
 		},

@@ -134,12 +134,11 @@ data:
             "~^\|Bearer (?<bearer>[^,]+)" $bearer;
         }
         # The requests that read or write points. All others have no such limit.
-        map "$request_method $uri" $work {
-            "~^POST /qdrant\.Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$" searches;
-            "~^POST /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
-            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/.*)?)?)/*$" searches;
-            "~^GET /collections/[^/]+/points/" searches;
-            "~^(PUT|POST) /collections/[^/]+/points(/|$)" writes;
+        map "$route $target" $work {
+            "~^/proxy/(searches|reads) " searches;
+            "~^/proxy/writes " writes;
+            "~^ /qdrant\.Points/(Get|Facet|(Count|Scroll|Query|Search|Recommend|Discover)\w*)$" searches;
+            "~^ /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
         }
         # limit_conn would also skip a key of more than 255 bytes. The end of a token is its signature.
         map $key $signature {
@@ -188,8 +187,22 @@ data:
             default no-store;
         }
     
+        # The path by which a request is classified. $uri is decoded, so a slash in the name of an alias would shift its segments.
+        # It is empty if such a name comes with further escapes or slashes that could hide the operation.
+        map $request_uri $target {
+            "~^/collections/[^/?#]*%2[fF][^/?#]*(?<operation>(/[a-z_]+(/[^/?#]+)*)?/?)(\?|$)" /collections/alias$operation;
+            "~^/+[^/?#]+/+[^/?#]*%2[fF]" "";
+            default $uri;
+        }
+        map "$request_method $target" $route {
+            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/[a-z]+)*)?)/?$" /proxy/reads;
+            "~^GET /collections/[^/]+/points/" /proxy/reads;
+            "~^(PUT|POST) /collections/[^/]+/points(/|$)" /proxy/writes;
+            "~^\w+ (/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$)" /proxy/snapshots;
+        }
+    
         # Requests that concern the servers and not the data, by method and path. Everything is refused that is not known.
-        map "$request_method $uri" $refused {
+        map "$request_method $target" $refused {
             # What the dashboard reads.
             "~^GET /(cluster|telemetry|issues)$" "";
             "~^GET /collections/[^/]+/cluster$" "";
@@ -202,8 +215,6 @@ data:
         # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
         map $request_uri $climbs {
             "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
-            # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
-            "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
         }
     
         # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
@@ -299,6 +310,12 @@ data:
             if ($climbs) {
                 return 403;
             }
+            if ($target = "") {
+                return 403;
+            }
+            if ($route) {
+                rewrite ^ $route last;
+            }
     
             proxy_http_version 1.1;
             proxy_set_header Connection "";
@@ -326,21 +343,24 @@ data:
             location = /readiness {
                 proxy_pass http://rest/readyz;
             }
-            location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
+            location = /proxy/reads {
+                internal;
                 proxy_ignore_client_abort on; # the server works on
                 lingering_time 1s; # a wrong key with a slow body would keep its place
-                proxy_pass http://rest;
+                proxy_pass http://rest$request_uri;
             }
             # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
-            location ~ ^/collections/[^/]+/points(/|$) {
+            location = /proxy/writes {
+                internal;
                 lingering_time 1s;
-                proxy_pass http://rest;
+                proxy_pass http://rest$request_uri;
             }
             # Snapshots have any size, and take their time.
-            location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
+            location = /proxy/snapshots {
+                internal;
                 client_max_body_size 0;
                 proxy_read_timeout 1h;
-                proxy_pass http://rest;
+                proxy_pass http://rest$request_uri;
             }
         }
     
@@ -373,6 +393,13 @@ data:
                 internal;
                 default_type application/grpc;
                 add_header X-Request-Id $id always;
+                # The answer has begun, and its header does not fit. With UNAVAILABLE, the client would repeat the call.
+                if ($upstream_bytes_received ~ "\d{4}$") {
+                    add_header X-Request-Id $id always;
+                    add_header grpc-status 2 always;
+                    add_header grpc-message "the server's error is too long for the proxy: send a smaller batch to see it" always;
+                    return 200 "";
+                }
                 add_header grpc-status 14 always;
                 add_header grpc-message "no server answers" always;
                 return 200 "";
@@ -422,6 +449,7 @@ data:
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
             grpc_socket_keepalive on;
+            grpc_buffer_size 64k; # an error is a header, and can name each point of a batch
             # Snapshots take their time, as on REST.
             location ~ ^/qdrant\.Snapshots/(Create|List|Delete)$ {
                 grpc_read_timeout 1h;
@@ -476,7 +504,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: c968b1ecf4ac353c06bee05981369513f7d6c9d75d6e7674b67d8171a2cf347d
+        checksum/config: 708173fecc25893ca0b7e60a7d06e8c3b30f049e0f1575738c270c0f00fc5f49
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy
@@ -1100,7 +1128,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 7995eda22f120b16323f6ca0dbd446ba5b4a78a8e11d968a4bf59e1f197a0ccb
+        checksum/config: 41df37d9c4ccc91bfb5b949a8cbdfaad6f04a42a87df0187a405c4058bfce567
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -460,7 +460,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: afe222c2f127e536494646c1e148e84caf381d3e8754249710e13d9a7b5e54e4
+        checksum/config: 35d005f073ec073e2e09ebb009925e9c31072b4fceeef85aeba354092acc8e71
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

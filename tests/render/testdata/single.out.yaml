@@ -315,7 +315,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 03174b0dd7d285c5444ef40e88d715e737996f4187b2e725517148f343ab2bc3
+        checksum/config: f7ed23efddd57bfe94ceac5f0c363118095b4abc5c429570c7599d7468499c56
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

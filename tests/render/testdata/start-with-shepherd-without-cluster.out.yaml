@@ -317,6 +317,42 @@ data:
       done < "$log"
     }
     
+    # A server never gets past a committed entry of the consensus that it cannot apply, and ends with it at each start.
+    # read_queue sets pending to the index of the entry that the server has yet to apply, and fails if there is none.
+    read_queue() {
+      raft='' pending=''
+      { read -r raft < storage/raft_state.json; } 2>/dev/null || true
+      [[ $raft =~ \"apply_progress_queue\":\[([0-9]+),([0-9]+)\] ]] && ((BASH_REMATCH[1] <= BASH_REMATCH[2])) && pending=${BASH_REMATCH[1]}
+    }
+    # skip_entry counts an entry as applied, if it is exactly the next one. No server may run.
+    skip_entry() {
+      local queue='"apply_progress_queue":['
+      if ! read_queue || [ "$pending" != "$1" ]; then return 0; fi
+      mkdir -p storage/.shepherd/skipped
+      overwrite "storage/.shepherd/skipped/raft_state.$1.json" "$raft"
+      overwrite storage/raft_state.json "${raft/"$queue$1,"/"$queue$(($1 + 1)),"}"
+      say "warning: entry $1 of the consensus is skipped, and storage/.shepherd/skipped has the earlier state"
+    }
+    # entry_verdict succeeds if the sidecar has that word for the pending entry: wait, or after an operator's decision, skip.
+    entry_verdict() {
+      local index word
+      { read -r index word < /qdrant/shepherd/pending-entry; } 2>/dev/null && [ "$word" = "$1" ] && read_queue && [ "$pending" = "$index" ]
+    }
+    # await_skip follows a failed start. It waits here for the decision on an entry that can never apply, because the kubelet's
+    # back-off would delay each entry by minutes.
+    await_skip() {
+      read_queue || return 1
+      sleep 3 # for the sidecar
+      if entry_verdict wait; then
+        say "not starting: no server can apply entry $pending of the consensus. Run kubectl shepherd skip-entry"
+      fi
+      while entry_verdict wait; do
+        if ends; then exit 0; fi
+        sleep 0.5
+      done
+      entry_verdict skip
+    }
+    
     # ask holds the stop in the sidecar, which answers when the server can stop. It fails if no such answer comes in time.
     ask() {
       local status=''
@@ -403,7 +439,7 @@ data:
     wake=/qdrant/init/wake
     [ -p "$wake" ] || mkfifo "$wake" || true
     enforce() {
-      until fenced || has_active_dummy; do
+      until fenced || entry_verdict skip || has_active_dummy; do
         kill -0 "$server" || return 0
         if [ -p "$wake" ]; then read -r -t 0.5 _ <>"$wake" || true; else sleep 0.5; fi
       done
@@ -427,6 +463,7 @@ data:
         if ends; then exit 0; fi
         sleep 0.5
       done
+      if entry_verdict skip; then skip_entry "$pending"; fi
       ./qdrant "${arguments[@]}" "$@" &
       server=$!
       enforce >/dev/null 2>&1 &
@@ -438,9 +475,11 @@ data:
         wait "$server" || code=$?
         kill -0 "$server" 2>/dev/null || break
       done
-      if failed_to_load && [ "$tried" = no ]; then
+      if failed_to_load && server='' && await_skip; then
+        tried=no
+      elif failed_to_load && [ "$tried" = no ]; then
         say 'the server has failed to start: trying again without the replicas that it cannot load'
-        server='' tried=yes
+        tried=yes
         unload_unloadable "$@"
       elif ends || ! { rm /qdrant/init/killed 2>/dev/null || fenced; }; then
         break

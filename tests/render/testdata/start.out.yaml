@@ -340,5 +340,23 @@ data:
       await_verdicts
       for i in "${!dummies[@]}"; do isolate "${dummies[i]}" "${verdicts[i]:-suspended}"; done
     }
+    
+    # A server never gets past a committed entry of the consensus that it cannot apply, and ends with it at each start.
+    # read_queue sets pending to the index of the entry that the server has yet to apply, and fails if there is none.
+    read_queue() {
+      raft='' pending=''
+      { read -r raft < storage/raft_state.json; } 2>/dev/null || true
+      [[ $raft =~ \"apply_progress_queue\":\[([0-9]+),([0-9]+)\] ]] && ((BASH_REMATCH[1] <= BASH_REMATCH[2])) && pending=${BASH_REMATCH[1]}
+    }
+    # skip_entry counts an entry as applied, if it is exactly the next one. No server may run.
+    skip_entry() {
+      local queue='"apply_progress_queue":['
+      if ! read_queue || [ "$pending" != "$1" ]; then return 0; fi
+      mkdir -p storage/.shepherd/skipped
+      overwrite "storage/.shepherd/skipped/raft_state.$1.json" "$raft"
+      overwrite storage/raft_state.json "${raft/"$queue$1,"/"$queue$(($1 + 1)),"}"
+      say "warning: entry $1 of the consensus is skipped, and storage/.shepherd/skipped has the earlier state"
+    }
+    if read_queue; then say "entry $pending of the consensus is pending; if the server fails with it, see docs/operations/stuck-consensus.md"; fi
     isolate_dummies
     exec ./qdrant "${arguments[@]}" "$@"

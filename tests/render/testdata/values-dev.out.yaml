@@ -434,7 +434,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: baa6bd8dbd6781f2997562875cacccb71bb55cee8e4444d59510edc9112662fd
+        checksum/config: e7890402a60861abf6cebd64d656cb7f11c2f16201d2c10b639781602ba78f38
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -459,7 +459,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 6622ae57c5222ab5a1973f0710b20224449e58eb4909637bd2d0bc1f7907b92e
+        checksum/config: 1eacb90b33810e8424f35f843cf08cc68373d9c1cb313e0a99a2bd7ef2e5b036
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

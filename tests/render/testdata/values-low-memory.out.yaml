@@ -466,7 +466,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 298d32e9053a276a0ae7ed7c2e188ae88030e4b0f90551d76bf9fcaebe9d3a39
+        checksum/config: 96504f28fecc818f2ab26e77abe04ccd7310bcab0fb69008c90684737ab23777
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

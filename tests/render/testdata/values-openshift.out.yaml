@@ -463,7 +463,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 03bda31e4f5708cc9bf3af305f60605be9619745fa598dc40a40b08f3c8a04f8
+        checksum/config: aed81c940ace13d048243bc815a7be19fbcc4c923ccab869daec330b71d3641a
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
     spec:
       automountServiceAccountToken: false

@@ -179,12 +179,11 @@ data:
             "~^\|Bearer (?<bearer>[^,]+)" $bearer;
         }
         # The requests that read or write points. All others have no such limit.
-        map "$request_method $uri" $work {
-            "~^POST /qdrant\.Points/(Get|Scroll|Count|Facet|(Query|Search|Recommend|Discover)\w*)$" searches;
-            "~^POST /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
-            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/.*)?)?)/*$" searches;
-            "~^GET /collections/[^/]+/points/" searches;
-            "~^(PUT|POST) /collections/[^/]+/points(/|$)" writes;
+        map "$route $target" $work {
+            "~^/proxy/(searches|reads) " searches;
+            "~^/proxy/writes " writes;
+            "~^ /qdrant\.Points/(Get|Facet|(Count|Scroll|Query|Search|Recommend|Discover)\w*)$" searches;
+            "~^ /qdrant\.Points/(Upsert|Delete|(Update|Delete)Vectors|\w+Payload|UpdateBatch)$" writes;
         }
         # limit_conn would also skip a key of more than 255 bytes. The end of a token is its signature.
         map $key $signature {
@@ -237,8 +236,45 @@ data:
             default no-store;
         }
     
+        # The path by which a request is classified. $uri is decoded, so a slash in the name of an alias would shift its segments.
+        # It is empty if such a name comes with further escapes or slashes that could hide the operation.
+        map $request_uri $target {
+            "~^/collections/[^/?#]*%2[fF][^/?#]*(?<operation>(/[a-z_]+(/[^/?#]+)*)?/?)(\?|$)" /collections/alias$operation;
+            "~^/+[^/?#]+/+[^/?#]*%2[fF]" "";
+            default $uri;
+        }
+        map "$request_method $target" $direct {
+            "~^POST /collections/[^/]+/points/(query|search|recommend|discover)(/[a-z]+)*/?$" /proxy/searches;
+            "~^POST /collections/[^/]+/(facet|points(/(count|scroll|query|search|recommend|discover)(/[a-z]+)*)?)/?$" /proxy/reads;
+            "~^GET /collections/[^/]+/points/" /proxy/reads;
+            "~^(PUT|POST) /collections/[^/]+/points(/|$)" /proxy/writes;
+            "~^\w+ (/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$)" /proxy/snapshots;
+            "~^GET /collections/[^/]+/exists/?$" /proxy/first-pod;
+        }
+    
+        # The requests that shepherd checks. Some can stop the consensus, so it reads them even with the header X-Skip-Checks.
+        map "$request_method $target" $check {
+            "~^PUT /collections/[^/]+(/shards|/snapshots/recover)?/?$" always;
+            "~^POST /collections/[^/]+/snapshots/upload/?$" upload;
+            "~^POST /collections/[^/]+/snapshots/?$" optional;
+            "~^(PATCH|DELETE) /collections/[^/]+/?$" optional;
+            "~^(PUT|DELETE) /collections/[^/]+/vectors/[^/]" optional;
+        }
+        map "$check $http_x_skip_checks $request_uri" $route {
+            "~^( |optional true /)" $direct;
+            "~^upload true (?!.*replica)/[^%]{1,200}$" $direct; # it can have neither that priority nor too long a name
+            default /proxy/checked;
+        }
+        map $check $or_skip {
+            always "";
+            default ", or send the header X-Skip-Checks: true";
+        }
+        upstream checks {
+            server 127.0.0.1:6341 max_fails=0;
+        }
+    
         # Requests that concern the servers and not the data, by method and path. Everything is refused that is not known.
-        map "$request_method $uri" $refused {
+        map "$request_method $target" $refused {
             # What the dashboard reads.
             "~^GET /(cluster|telemetry|issues)$" "";
             "~^GET /collections/[^/]+/cluster$" "";
@@ -251,21 +287,6 @@ data:
         # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
         map $request_uri $climbs {
             "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
-            # In $uri, an encoded slash in the name of an alias would shift the segments that $refused matches.
-            "~*^/+[^/?]+/+[^/?]*%2f[^/?]*/(?!(aliases|exists|facet|index|points|snapshots|vectors)([/?]|$))" yes;
-        }
-    
-        # The internal location of a request that shepherd checks. $uri is decoded, so the name of an alias can have slashes.
-        map "$http_x_skip_checks $request_method $uri" $route {
-            "~ (PUT /collections/[^/]+|GET /collections/[^/]+/exists)/?$" /proxy/first-pod;
-            "~^true " "";
-            "~ PATCH /collections/" /proxy/checked;
-            "~ DELETE /collections/[^/]+/?$" /proxy/checked;
-            "~(?s) (PUT|DELETE) /collections/.+/vectors/." /proxy/checked;
-            "~(?s) (POST|PUT) /collections/(?!.+/shards/\d+/).+/snapshots(/upload|/recover)?/?$" /proxy/checked;
-        }
-        upstream checks {
-            server 127.0.0.1:6341 max_fails=0;
         }
     
         # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
@@ -424,6 +445,9 @@ data:
             if ($climbs) {
                 return 403;
             }
+            if ($target = "") {
+                return 403;
+            }
             if ($route) {
                 rewrite ^ $route last;
             }
@@ -454,30 +478,34 @@ data:
             location = /readiness {
                 proxy_pass http://rest/readyz;
             }
-            location ~ ^/collections/[^/]+/points/(query|search|recommend|discover)(/|$) {
+            location = /proxy/searches {
+                internal;
                 proxy_ignore_client_abort on; # the server works on
                 lingering_time 1s; # a wrong key with a slow body would keep its place
                 proxy_connect_timeout 1s;
-                proxy_pass http://rest-searches;
+                proxy_pass http://rest-searches$request_uri;
             }
-            location ~ ^/collections/[^/]+/(facet|points/(count|scroll|query|search|recommend|discover))(/|$) {
+            location = /proxy/reads {
+                internal;
                 proxy_ignore_client_abort on; # the server works on
                 lingering_time 1s; # a wrong key with a slow body would keep its place
-                proxy_pass http://rest;
+                proxy_pass http://rest$request_uri;
             }
             # A write ends with its client. Otherwise nginx would repeat it after a node's death, and undo that client's later writes.
-            location ~ ^/collections/[^/]+/points(/|$) {
+            location = /proxy/writes {
+                internal;
                 lingering_time 1s;
-                proxy_pass http://rest;
+                proxy_pass http://rest$request_uri;
             }
             # Snapshots have any size, and take their time.
-            location ~ ^(/collections/[^/]+(/shards/[^/]+)?)?/snapshots?(/|$) {
+            location = /proxy/snapshots {
+                internal;
                 client_max_body_size 0;
                 proxy_read_timeout 1h;
                 proxy_connect_timeout 4s;
-                proxy_pass http://rest-snapshots;
+                proxy_pass http://rest-snapshots$request_uri;
             }
-            # Shepherd sends a delete there too. A server that lags for seconds would still say that the collection exists.
+            # Shepherd sends creations and deletes there too. A server that lags for seconds would still say that the collection exists.
             location = /proxy/first-pod {
                 internal;
                 proxy_pass http://rest-snapshots$request_uri;
@@ -495,7 +523,7 @@ data:
             }
             location @unchecked {
                 lingering_time 1h;
-                return 503 '{"status":{"error":"the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true"},"time":0}';
+                return 503 '{"status":{"error":"the proxy cannot check the request: repeat it$or_skip"},"time":0}';
             }
         }
     
@@ -529,6 +557,13 @@ data:
                 internal;
                 default_type application/grpc;
                 add_header X-Request-Id $id always;
+                # The answer has begun, and its header does not fit. With UNAVAILABLE, the client would repeat the call.
+                if ($upstream_bytes_received ~ "\d{4}$") {
+                    add_header X-Request-Id $id always;
+                    add_header grpc-status 2 always;
+                    add_header grpc-message "the server's error is too long for the proxy: send a smaller batch to see it" always;
+                    return 200 "";
+                }
                 add_header grpc-status 14 always;
                 add_header grpc-message "no server answers" always;
                 return 200 "";
@@ -578,11 +613,12 @@ data:
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
             grpc_socket_keepalive on;
+            grpc_buffer_size 64k; # an error is a header, and can name each point of a batch
             location ~ ^/qdrant\.Points/(Query|Search|Recommend|Discover)\w*$ {
                 grpc_connect_timeout 1s;
                 grpc_pass grpc://grpc-searches;
             }
-            location ~ ^/qdrant\.Collections/(Create|CollectionExists)$ {
+            location = /qdrant.Collections/CollectionExists {
                 grpc_pass grpc://grpc-snapshots;
             }
             location = /status/unchecked {
@@ -592,6 +628,21 @@ data:
                 add_header grpc-status 14 always;
                 add_header grpc-message "the proxy cannot check the request: repeat it, or send the header X-Skip-Checks: true" always;
                 return 200 "";
+            }
+            location = /status/unchecked-creation {
+                internal;
+                default_type application/grpc;
+                add_header X-Request-Id $id always;
+                add_header grpc-status 14 always;
+                add_header grpc-message "the proxy cannot check the request: repeat it" always;
+                return 200 "";
+            }
+            # These can stop the consensus, so shepherd reads them even with X-Skip-Checks.
+            location ~ ^/qdrant\.Collections/Create(ShardKey)?$ {
+                error_page 429 =200 /status/8;
+                error_page 408 504 =200 /status/4;
+                error_page 500 502 503 =200 /status/unchecked-creation;
+                grpc_pass grpc://checks;
             }
             location ~ ^/qdrant\.(Collections/(Update|Delete)|Points/(Create|Delete)VectorName)$ {
                 if ($http_x_skip_checks != true) {
@@ -643,8 +694,9 @@ data:
 ---
 # ConfigMap/q-shepherd
 # State that tend publishes (minReplicas, drainable, deletable, whole, reason, made, unattended, comparisons.v1), and entries that people
-# set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, and
-# `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade does not change them.
+# set: `acceptLoss` and `acceptOverwrite` list shards, `scale` and `replace` are requests of these commands, `skips.v1` has
+# the decisions of `skip-entry`, and `guard: "off"` allows any scale-down. The manifest has no entries, so that an upgrade
+# does not change them.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -686,7 +738,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 5e01bf971176d36bd0228d8b4dffd290eb92c74cd33b9d53a387348e03f012bb
+        checksum/config: 0221196362380a23478606f384f96acc966197300e0e08c2812b474248d36eba
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy
@@ -2024,7 +2076,8 @@ spec:
           description: For 5 minutes, the peer has served requests from a state that no
             longer changes. Without shepherd it stays ready, so clients still reach it.
           runbook: GET /cluster on this instance shows the error (consensus_thread_status).
-            If the peer was removed from the cluster, give it an empty volume; otherwise
+            If the peer was removed from the cluster, give it an empty volume. If it has
+            pending operations, run /shepherd skip-entry before any restart. Otherwise
             restart it.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantConsensusStopped.md
           summary: Consensus has stopped on {{ or $labels.pod $labels.instance }}
@@ -2054,7 +2107,8 @@ spec:
           description: '{{ $value }} committed operations have not been applied for 5
             minutes, so this peer has an outdated view of collections and replicas.'
           runbook: Check the log of the instance for consensus errors, and check for a
-            busy or full disk. Restart the peer if the number does not fall.
+            busy or full disk. If the number does not fall, run /shepherd skip-entry before
+            any restart, because the peer may not start again.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantConsensusPending.md
           summary: Consensus operations are not applied on {{ or $labels.pod $labels.instance
             }}
@@ -2482,6 +2536,19 @@ spec:
         for: 10m
         labels:
           severity: critical
+      - alert: ShepherdConsensusStuck
+        annotations:
+          description: No collection and no replica can change, and writes fail as soon
+            as one server is away. A server that restarts may not start again.
+          runbook: Look at the disks, and run /shepherd skip-entry before any restart.
+            It shows the entry, and asks.
+          runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdConsensusStuck.md
+          summary: The Qdrant servers do not get past an entry of the consensus
+        expr: max by (namespace, job) (shepherd_blocked{namespace="qdrant-test", job="q-shepherd",
+          reason="ConsensusStuck"}) > 0
+        for: 15s
+        labels:
+          severity: critical
       - alert: ShepherdNeedsAttention
         annotations:
           description: For 15 minutes, {{ $value }} problems of this kind have been open
@@ -2492,8 +2559,9 @@ spec:
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/ShepherdNeedsAttention.md
           summary: Shepherd needs a decision ({{ $labels.reason }})
         expr: max by (namespace, job, reason) (shepherd_blocked{namespace="qdrant-test",
-          job="q-shepherd", reason!="DrainBlocked", reason!="KeyRefused", reason!="LoneWrites",
-          reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"}) > 0
+          job="q-shepherd", reason!="ConsensusStuck", reason!="DrainBlocked", reason!="KeyRefused",
+          reason!="LoneWrites", reason!="PeerFull", reason!="PeerFenced", reason!="ReplicasDiffer"})
+          > 0
         for: 15m
         labels:
           severity: warning
@@ -3199,7 +3267,8 @@ rules:
 ---
 # Role/q-qdrant-pod
 # Permissions of `shepherd start` and `shepherd watch`: read the StatefulSet, its pods and claims, annotate the claims,
-# and hold the stop permit. All rules list names, so that they do not apply to other releases.
+# hold the stop permit, and read which entries of the consensus to skip. All rules list names, so that they do not apply
+# to other releases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -3436,6 +3505,10 @@ rules:
     resources: [leases]
     resourceNames: ["q-qdrant-stop"]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: ["q-shepherd"]
+    verbs: [get]
 ---
 # Role/q-shepherd
 # Permissions of `shepherd tend`: read and scale the StatefulSet, read its autoscaler, watch pods and claims, annotate
@@ -4469,7 +4542,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: 8b0d4cbf75772a53f91207a2936fef53f39301cc5f529ac3a8a9ddac4c50cf09
+        checksum/config: 810ca3fd8a3d7c8799e6078caa40d0f0242c2f1b56797d0db781683494a3434f
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init,shepherd
     spec:
       automountServiceAccountToken: false
@@ -4569,6 +4642,7 @@ spec:
             - {name: SHEPHERD_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: SHEPHERD_SHARED, value: /qdrant/shepherd}
             - {name: SHEPHERD_SERVER_VERSION, value: "1.21.0"}
+            - {name: SHEPHERD_STATE_CONFIGMAP, value: "q-shepherd"}
             - {name: SHEPHERD_API_WAIT, value: 15s}
             - {name: SHEPHERD_MAX_WAIT, value: 1800s}
             - {name: SHEPHERD_TEMPORARY_REPLICAS_WAIT, value: 40s}

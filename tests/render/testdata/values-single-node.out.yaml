@@ -445,7 +445,7 @@ spec:
         app.kubernetes.io/name: "qdrant"
         app.kubernetes.io/instance: "q"
       annotations:
-        checksum/config: efe52f15c022d2f9c0a0b86cf9a4621b09ff43bd9d3b441e94e55363bf8b0e13
+        checksum/config: b6146b20efaf2cd6853abcdca4836d6785d5853ddeeffb983e5697c146b08ff8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: qdrant-init
         prometheus.io/path: /metrics
         prometheus.io/port: "6336"

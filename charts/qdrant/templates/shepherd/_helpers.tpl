@@ -156,6 +156,7 @@ StatefulSet is refused.
     {{- with include "qdrant.serverVersion" . }}
     - {name: SHEPHERD_SERVER_VERSION, value: {{ . | quote }}}
     {{- end }}
+    - {name: SHEPHERD_STATE_CONFIGMAP, value: {{ include "qdrant.shepherd.name" . | quote }}}
     - {name: SHEPHERD_API_WAIT, value: {{ include "qdrant.duration" .Values.rollout.apiWait }}}
     - {name: SHEPHERD_MAX_WAIT, value: {{ include "qdrant.duration" .Values.rollout.maxWait }}}
     {{- if .Values.rollout.temporaryReplicas.enabled }}

@@ -1,7 +1,8 @@
 {{- include "qdrant.values" . -}}
 {{- if .Values.shepherd.enabled }}
 # Permissions of `shepherd start` and `shepherd watch`: read the StatefulSet, its pods and claims, annotate the claims,
-# and hold the stop permit. All rules list names, so that they do not apply to other releases.
+# hold the stop permit, and read which entries of the consensus to skip. All rules list names, so that they do not apply
+# to other releases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -29,4 +30,8 @@ rules:
     resources: [leases]
     resourceNames: [{{ include "qdrant.shepherd.permit.name" . | quote }}]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ include "qdrant.shepherd.name" . | quote }}]
+    verbs: [get]
 {{- end }}

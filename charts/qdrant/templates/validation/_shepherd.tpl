@@ -15,6 +15,9 @@
 {{- if not $v.cluster.enabled -}}
 {{- $wrong = append $wrong "shepherd.enabled: requires cluster mode; set shepherd.enabled=false, or install a new release in cluster mode (docs/operations/cluster-mode.md)" -}}
 {{- end -}}
+{{- if $v.cluster.skipEntries -}}
+{{- $wrong = append $wrong "cluster.skipEntries: shepherd checks each entry before it is skipped; remove the value, and run kubectl shepherd skip-entry" -}}
+{{- end -}}
 {{- range $v.extraEnv -}}
 {{- if eq (toString .name) "QDRANT__SERVICE__API_KEY" -}}
 {{- $wrong = append $wrong "extraEnv: shepherd needs the API key, but cannot read it from QDRANT__SERVICE__API_KEY; set auth.existingSecret instead" -}}
