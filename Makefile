@@ -261,6 +261,7 @@ test-short: $(gotestsum) ## Run the tests of both `make test` and `make test-res
 ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./tests/compatibility:TestAStoredBackup \
   ./tests/backup:TestARefusedWriteIsNotReplayed \
   ./tests/standby:TestASwitchAndAFailover ./internal/shepherd/start:TestRealServers ./tests/proxy:TestGRPC \
+  ./tests/proxy:TestAnAbandonedWriteIsNotSentAgain ./tests/proxy:TestWhatNoServerCanApplyIsRefused \
   ./tests/conformance:TestRealServers ./tests/conformance:TestRealPoints \
   ./tests/internal/ledger:TestSingleDroppedWritesAreNamed \
   ./tests/internal/ledger:TestALostVolumeIsReported ./tests/internal/ledger:TestALostWriteIsReported \

@@ -45,9 +45,9 @@ var (
 	keyCreation = operation{qdrant.Collections_CreateShardKey_FullMethodName, "PUT", ofCollection + "/shards", &qdrant.CreateShardKeyRequest{
 		Request: &qdrant.CreateShardKey{ShardKey: qdrant.NewShardKey("later")},
 	}}
-	deletion   = operation{qdrant.Collections_Delete_FullMethodName, "DELETE", ofCollection, &qdrant.DeleteCollection{}}
-	operations = []operation{
-		creation, keyCreation, deletion,
+	collectionDeletion = operation{qdrant.Collections_Delete_FullMethodName, "DELETE", ofCollection, &qdrant.DeleteCollection{}}
+	operations         = []operation{
+		creation, keyCreation, collectionDeletion,
 		{qdrant.Collections_Update_FullMethodName, "PATCH", ofCollection, &qdrant.UpdateCollection{}},
 		{qdrant.Collections_UpdateAliases_FullMethodName, "POST", "/collections/aliases", &qdrant.ChangeAliases{}},
 		{qdrant.Collections_DeleteShardKey_FullMethodName, "POST", ofCollection + "/shards/delete", &qdrant.DeleteShardKeyRequest{
@@ -205,7 +205,7 @@ func (b *boundary) try(c boundaryCase) {
 		b.accepted[c.grpc]++
 		_ = b.usually(keyCreation, collection)
 	}
-	require.NoError(b.t, b.usually(deletion, "none"), "the next operation after %s, which got: %.300v", c, err)
+	require.NoError(b.t, b.usually(collectionDeletion, "none"), "the next operation after %s, which got: %.300v", c, err)
 }
 
 // restart then deletes all collections, because a name can be too long for that alone.

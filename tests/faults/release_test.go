@@ -67,6 +67,8 @@ type setup struct {
 	withoutTend bool
 	// essential runs with -short too.
 	essential bool
+	// busy keeps an essential test from running beside the others, which then would starve each other on a slow machine.
+	busy bool
 }
 
 type release struct {
@@ -91,7 +93,7 @@ func startRelease(t testing.TB, s setup) *release {
 	t.Helper()
 	if !s.essential {
 		slowtest.Skip(t)
-	} else if test, is := t.(*testing.T); is && testing.Short() {
+	} else if test, is := t.(*testing.T); is && testing.Short() && !s.busy {
 		test.Parallel() // most of their time is spent in waiting
 	}
 	requireNamespaces(t)

@@ -53,7 +53,8 @@ func startTwin(t *testing.T, s setup) twin {
 	s.withoutTend = true
 	w := twin{release: startRelease(t, s), created: map[string]clusterapi.Object{}}
 	server := qdrantprocess.Start(t, 1, qdrantprocess.Options{}).Servers[0]
-	plain, err := qdrant.NewClient(&qdrant.Config{Host: "127.0.0.1", Port: server.GRPCPort(), SkipCompatibilityCheck: true})
+	// The client's keepalive would end each call that a slow machine stalls for two seconds.
+	plain, err := qdrant.NewClient(&qdrant.Config{Host: "127.0.0.1", Port: server.GRPCPort(), SkipCompatibilityCheck: true, KeepAliveTime: -1})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = plain.Close() })
 	w.plain = clusterapi.New(server.URL(), "")
@@ -165,7 +166,7 @@ func (w twin) vacate(p *pod) {
 
 // TestShepherdChangesNoPointAndNoAnswer is the short form, for the gate.
 func TestShepherdChangesNoPointAndNoAnswer(t *testing.T) {
-	w := startTwin(t, setup{essential: true})
+	w := startTwin(t, setup{essential: true, busy: true})
 	w.load()
 	w.startTend()
 	w.provokeTuning()

@@ -21,8 +21,8 @@ import (
 
 const stuckAdvice = "run shepherd skip-entry before any restart"
 
-// send asks the server itself, past the proxy.
-func (p *pod) send(method, path, body string) resttest.Answer {
+// askDirectly sends a request past the proxy.
+func (p *pod) askDirectly(method, path, body string) resttest.Answer {
 	return resttest.Call(p.t, p.release.http, apiKey, method, p.URL()+path, strings.NewReader(body), "Content-Type", "application/json")
 }
 
@@ -62,7 +62,7 @@ func TestACreationThatNeverAppliesIsSkipped(t *testing.T) {
 		{"wrong", `"replication_factor": 3, "wal_config": {"wal_capacity_mb": 1073741824}`, "wal_capacity_mb: is 1073741824"},
 		{"wrong", `"metadata": {"a": ` + strings.Repeat("[", 123) + strings.Repeat("]", 123) + `}`, "nested too deeply"},
 	} {
-		r.pods[0].send("PUT", "/collections/"+url.PathEscape(c.name)+"?timeout=1", `{"shard_number": 1, `+c.settings+`}`)
+		r.pods[0].askDirectly("PUT", "/collections/"+url.PathEscape(c.name)+"?timeout=1", `{"shard_number": 1, `+c.settings+`}`)
 		r.awaitStatus(stuckAdvice)
 		if i%2 == 1 {
 			r.replaceAllPods()
@@ -91,11 +91,11 @@ func TestATransferThatNeverAppliesIsSkipped(t *testing.T) {
 	receiver := r.pods[0]
 	receiver.load("docs", 16, 4, snapshotPoints/8)
 	var created struct{ Result struct{ Name string } }
-	require.NoError(t, json.Unmarshal([]byte(receiver.send("POST", "/collections/docs/snapshots", "").Text), &created))
+	require.NoError(t, json.Unmarshal([]byte(receiver.askDirectly("POST", "/collections/docs/snapshots", "").Text), &created))
 	receiver.load("docs", 16, 4, snapshotPoints/8)
 
 	location := "file://" + receiver.path("snapshots/docs/"+created.Result.Name)
-	answer := receiver.send("PUT", "/collections/docs/snapshots/recover", `{"priority": "replica", "location": "`+location+`"}`)
+	answer := receiver.askDirectly("PUT", "/collections/docs/snapshots/recover", `{"priority": "replica", "location": "`+location+`"}`)
 	require.Equal(t, http.StatusOK, answer.StatusCode, answer.Text)
 	r.awaitStatus(stuckAdvice)
 	r.replaceAllPods()
@@ -117,7 +117,7 @@ func TestAnEntryThatCouldApplyIsNotSkipped(t *testing.T) {
 		}
 	}
 	leaveFiles(12)
-	r.pods[0].send("PUT", "/collections/docs?timeout=1", `{"shard_number": 1, "replication_factor": 3, "vectors": {"size": 1, "distance": "Dot"}}`)
+	r.pods[0].askDirectly("PUT", "/collections/docs?timeout=1", `{"shard_number": 1, "replication_factor": 3, "vectors": {"size": 1, "distance": "Dot"}}`)
 	r.awaitStatus(stuckAdvice)
 
 	code, _, said := r.shepherd.RunWith(t.Context(), r.dial, "skip-entry", "--yes")

@@ -57,6 +57,7 @@ func TestRoles(t *testing.T) {
 	behaves(t, map[string]behaviour{
 		"a pod reads its release and marks claims": {values: withShepherd, want: func(t *testing.T, o chart.Objects) {
 			assert.Equal(t, []string{
+				"get configmaps q-shepherd",
 				"get leases.coordination.k8s.io q-qdrant-stop",
 				"get namespaces",
 				"get persistentvolumeclaims qdrant-storage-q-qdrant-0..99",
