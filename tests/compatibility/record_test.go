@@ -21,9 +21,9 @@ import (
 
 // deprecated matches the names that docs/compatibility.md calls deprecated. A record leaves their names out;
 // TestEarlierSpellings covers them.
-var deprecated = regexp.MustCompile(`^command cmd/shepherd follow (--deletes-rpo|SHEPHERD_DELETES_RPO)$|^value (` + strings.Join([]string{
+var deprecated = regexp.MustCompile(`^command cmd/shepherd \S+ (--quiet-for|SHEPHERD_QUIET_FOR)$|^value (` + strings.Join([]string{
 	`(pdb|autoscaling\.scale(Up|Down)|persistence\.scratch)(\..+)?`,
-	`collection\.(vectors|payload)OnDisk|hnsw\.onDisk|tls\.enabled|standby\.deletesRpo`,
+	`collection\.(vectors|payload)OnDisk|hnsw\.onDisk|tls\.enabled|recovery\.bySidecar|standby\.deletesRpo`,
 	`strictMode\.max(ResidentMemory|DiskUsage)Percent`,
 }, "|") + `)$`)
 

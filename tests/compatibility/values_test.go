@@ -32,6 +32,11 @@ var overlaysOfProduction = []string{
 func TestValuesFiles(t *testing.T) {
 	t.Parallel()
 	eachRelease(t, func(t *testing.T, record string) {
+		// A stored default cannot be told from a choice.
+		earlierDefault := "auth: {enforceInternal: false}"
+		if strings.Contains(string(read(t, record, "defaults.yaml")), "enforceInternal: null") {
+			earlierDefault = "{}"
+		}
 		for _, file := range glob(t, record, "values", "*") {
 			profile, below := string(read(t, file)), shepherdImage
 			if slices.Contains(overlaysOfProduction, filepath.Base(file)) {
@@ -40,8 +45,7 @@ func TestValuesFiles(t *testing.T) {
 				require.NoError(t, err)
 				below = string(merged)
 			}
-			// A stored default cannot be told from a choice.
-			stored, err := yaml.Marshal(helmvalues.Merge(chart.Values(t, "auth: {enforceInternal: false}"), chart.Values(t, below)))
+			stored, err := yaml.Marshal(helmvalues.Merge(chart.Values(t, earlierDefault), chart.Values(t, below)))
 			require.NoError(t, err)
 			fresh := chart.Render(t, profile, chart.Below(string(stored)))
 

@@ -5,7 +5,6 @@ package e2e
 import (
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -87,13 +86,13 @@ func TestPreviousProductionProfile(t *testing.T) {
 	})
 }
 
-// TestPreviousDefaultInstallation: Given the default installation of the last recorded release, and a ledger that writes through its proxy;
+// TestPreviousDefaultInstallation: Given the default installation of the last release with Qdrant 1.19, and a ledger that writes through its proxy;
 // When it is upgraded with today's profiles; Then an upgrade that would skip a version is refused, both steps of its message
 // lead to the default, and no write is lost.
 func TestPreviousDefaultInstallation(t *testing.T) {
 	c := requireCluster(t)
 	requireImages(t, c, images.Nginx, images.Shepherd, images.QdrantOfLastRelease, images.QdrantPrevious)
-	tree, tag := buildLastRelease(t, c)
+	tree, tag := buildRelease(t, c, "5671de2")
 	d := prepare(t, c)
 	d.shepherd = true
 	proxy, grpc := d.exposeProxy(t)
@@ -127,14 +126,6 @@ func TestPreviousDefaultInstallation(t *testing.T) {
 		d.awaitVersions(t, map[string]int{serverversion.Newest: 3})
 	})
 	x.requireNothingLost(t, 3)
-}
-
-func buildLastRelease(t *testing.T, c *cluster.Cluster) (tree, tag string) {
-	t.Helper()
-	records, err := filepath.Glob("../compatibility/testdata/releases/*")
-	require.NoError(t, err)
-	last := records[len(records)-1]
-	return buildRelease(t, c, last[strings.LastIndex(last, "-")+1:])
 }
 
 // buildRelease returns the source tree of a commit, and the tag of its image of shepherd, which it loads into the cluster.
