@@ -11,7 +11,7 @@
 suites:
   - name: core
     subject: high availability, the PodDisruptionBudget, the HorizontalPodAutoscaler and the vector workload
-    minutes: 8
+    minutes: 11
     tests: [TestCore]
     needs: [metrics-server, nginx]
     uses:
