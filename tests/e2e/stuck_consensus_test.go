@@ -90,6 +90,10 @@ func TestStuckConsensusWithoutShepherd(t *testing.T) {
 
 	d.WaitReady(t, 1)
 	db := d.connect(t, "")
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, "the Service to lead to the new pod", func(ctx context.Context) error {
+		_, err := db.HealthCheck(ctx)
+		return err
+	}))
 	require.NoError(t, workload.RequireCount(t.Context(), db, "words", nil, words.Base.Len()))
 	require.NoError(t, workload.Create(t.Context(), db, workload.Collection{Name: "wrong", Dim: 8}))
 }
