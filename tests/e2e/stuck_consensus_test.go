@@ -69,13 +69,24 @@ func TestStuckConsensus(t *testing.T) {
 	l.requireWhole(t)
 }
 
+// awaitOnlyPod also waits for the Service, which learns of a ready pod a moment later.
+func (d *deployment) awaitOnlyPod(t *testing.T) {
+	t.Helper()
+	d.WaitReady(t, 1)
+	db := d.connect(t, "")
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, "the Service to lead to the new pod", func(ctx context.Context) error {
+		_, err := db.HealthCheck(ctx)
+		return err
+	}))
+}
+
 // TestStuckConsensusWithoutShepherd types the steps for the development profile.
 func TestStuckConsensusWithoutShepherd(t *testing.T) {
 	t.Parallel()
 	d := prepare(t, requireCluster(t))
 	d.keys["api-key"] = ""
 	d.Install(t, release.Chart, release.Values{Files: []string{"values/values-dev.yaml"}, YAML: []string{d.clients(t), images.QdrantValues()}})
-	d.WaitReady(t, 1)
+	d.awaitOnlyPod(t)
 	words, err := wordvectors.Load(t.Context(), 1000)
 	require.NoError(t, err)
 	require.NoError(t, workload.Create(t.Context(), d.connect(t, ""), workload.Collection{Name: "words", Dim: wordvectors.Dim}))
@@ -88,12 +99,8 @@ func TestStuckConsensusWithoutShepherd(t *testing.T) {
 	require.NotNil(t, entry)
 	d.shell(t, "../..", "ENTRY="+entry[1]+"\n"+steps[1]+steps[2]+"kubectl rollout status statefulset/q-qdrant")
 
-	d.WaitReady(t, 1)
+	d.awaitOnlyPod(t)
 	db := d.connect(t, "")
-	require.NoError(t, k8s.Poll(t.Context(), timeouts.ClusterFormed, "the Service to lead to the new pod", func(ctx context.Context) error {
-		_, err := db.HealthCheck(ctx)
-		return err
-	}))
 	require.NoError(t, workload.RequireCount(t.Context(), db, "words", nil, words.Base.Len()))
 	require.NoError(t, workload.Create(t.Context(), db, workload.Collection{Name: "wrong", Dim: 8}))
 }
