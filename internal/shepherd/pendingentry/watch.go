@@ -18,6 +18,7 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/logfield"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/kube"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/protocol"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/rounds"
 )
 
 // File is in the shared directory, and has the index of an entry that can never apply, and "wait" or "skip" for the start script.
@@ -68,7 +69,7 @@ type watch struct {
 // Run watches until the context ends.
 func Run(ctx context.Context, options Options) {
 	w, complaint := &watch{Options: options}, ""
-	for {
+	rounds.Repeat(ctx, every, nil, func(ctx context.Context) {
 		text := ""
 		if err := w.round(ctx); err != nil && ctx.Err() == nil {
 			if text = err.Error(); text != complaint {
@@ -76,10 +77,7 @@ func Run(ctx context.Context, options Options) {
 			}
 		}
 		complaint = text
-		if wait.Sleep(ctx, every) != nil {
-			return
-		}
-	}
+	})
 }
 
 func (w *watch) round(ctx context.Context) error {
