@@ -63,6 +63,7 @@ func needsOfPods(d *deployment) []need {
 		{verb: "patch", resource: "persistentvolumeclaims", names: claims, by: "kube.Client.AnnotateClaim"},
 		{verb: "get", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Holder"},
 		{verb: "update", resource: "leases.coordination.k8s.io", names: permit, by: "kube.Permit.Take"},
+		{verb: "get", resource: "configmaps", names: []string{d.name + "-shepherd"}, by: "kube.Client.State"}, // the entries to skip
 	}
 }
 
