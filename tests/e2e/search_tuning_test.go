@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/marks"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/declaration"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/slo"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/k8s"
@@ -60,6 +62,14 @@ func TestSearchTuning(t *testing.T) {
 	assert.Regexp(t, `filter after: (0\.9[5-9]|1\.0)`, out)
 	awaitRecall("the right hits", func(recall float64) bool { return recall >= 0.95 })
 
+	// Of a rebuild and an index that it sees at once, tend cannot know which came first.
+	require.NoError(t, k8s.Poll(t.Context(), timeouts.Rollout, "tend to see the rebuild", func(ctx context.Context) error {
+		record, err := peer.Metadata(ctx, marks.SearchTuning+":"+name)
+		if !strings.Contains(record, `"team"`) || strings.Contains(record, `"unlinked"`) {
+			return errors.Join(err, fmt.Errorf("its record is %q", record))
+		}
+		return nil
+	}))
 	require.NoError(t, peer.CreateIndex(t.Context(), name, "other", "keyword"))
 	d.awaitEvent(t, "GraphsRebuilding", name)
 
