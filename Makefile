@@ -268,7 +268,7 @@ ESSENTIAL := ./tests/backup:TestRestore ./tests/backup:TestRecoveryPoints ./test
   ./tests/internal/ledger:TestAReplicaThatMissedWritesIsReported ./tests/internal/ledger:TestNothingIsLostWhenOneOfTwoReplicasIsKilled
 # The same in tests/faults, whose binary is also the sidecar, and so has a run of its own with the race detector.
 ESSENTIAL_FAULTS := TestEachReaction TestWritesGoOnWhileAServerHangs TestAReturnUnderWritesLosesNone TestABlackoutErasesNoOnlyCopy \
-  TestShepherdChangesNoPointAndNoAnswer TestNoRequestStopsTheConsensus
+  TestShepherdChangesNoPointAndNoAnswer TestNoRequestStopsTheConsensus TestAnOverloadInBatchesIsAnswered
 # $(call essential,1) are their packages, and $(call essential,2) their names.
 essential = $(sort $(foreach test,$(ESSENTIAL),$(word $(1),$(subst :, ,$(test)))))
 server = QDRANT_BIN="$(or $(QDRANT_BIN),$(BIN)/qdrant)"

@@ -15,9 +15,10 @@ const (
 	// Hooks has the probes and the stop hook of a server's pod.
 	Hooks   = "6337"
 	Metrics = "6338"
-	// ProxyLog takes nginx's access log over UDP, and ProxyChecks its requests. Both are on the loopback.
+	// ProxyLog takes nginx's access log over UDP, ProxyChecks its requests, and ProxyQueue its questions. All are on the loopback.
 	ProxyLog    = "6339"
 	ProxyChecks = "6341"
+	ProxyQueue  = "6343"
 	// WAL serves the write-ahead log to backups, and Changes the ids in it to a standby.
 	WAL     = "6340"
 	Changes = "6342"

@@ -94,8 +94,9 @@ func (r *release) underLoad(t *testing.T) []*qdrantprocess.Server {
 	t.Cleanup(func() { assert.NoError(t, proxy.Stop()) })
 	_, err = profile.WriteCertificate(proxy.Directory)
 	require.NoError(t, err)
+	proxy.StopQueue()
 	r.daemon(t, "", "shepherd_proxy_up", "proxy-metrics",
-		"--listen="+proxy.Measures, "--status=http://"+proxy.Status+"/status", "--certificate="+proxy.Directory+"/tls.crt")
+		"--listen="+proxy.Measures, "--queue-listen="+proxy.Queue, "--status=http://"+proxy.Status+"/status", "--certificate="+proxy.Directory+"/tls.crt")
 	keepRequesting(t, proxy.Addresses)
 	r.probe(t, url, "{availability: 99.9, recall: 0.95, latency: {under: 5s, percent: 95}}", "shepherd_slo_events_total")
 	return c.Servers

@@ -568,7 +568,7 @@ func proxyWithoutServers(t *testing.T, r *release) {
 	t.Cleanup(page.Close)
 	directory := t.TempDir()
 	measures, metrics := qdrantprocess.FreeAddress(t), qdrantprocess.FreeAddress(t)
-	m.run(t, m.Dial, map[string]string{}, "proxy-metrics", "--listen="+measures, "--metrics-listen="+metrics, "--status="+page.URL, "--certificate="+filepath.Join(directory, "tls.crt"))
+	m.run(t, m.Dial, map[string]string{}, "proxy-metrics", "--listen="+measures, "--queue-listen=127.0.0.1:0", "--metrics-listen="+metrics, "--status="+page.URL, "--certificate="+filepath.Join(directory, "tls.crt"))
 	r.scrape(t, "q-qdrant-proxy-1", "shepherd-proxy-metrics", metrics)
 	eventually(t, "the first scrape of the proxy", func(ctx context.Context) error { return r.scraped(ctx, r.namespace) })
 
@@ -596,9 +596,9 @@ func proxyWithoutServers(t *testing.T, r *release) {
 			t.Cleanup(func() { close(stop); <-ended })
 		}
 	}
-	r.fires(t, answers("rest: 429 0.000 -"), "QdrantProxyLimitsReached")
-	r.fires(t, answers("rest: 429 0.000 -- writes"), "QdrantOverloaded")
-	r.fires(t, answers("grpc: 200 0.000 14"), "QdrantProxyErrors")
+	r.fires(t, answers("rest: 429 0.000 -- 1 80 -"), "QdrantProxyLimitsReached")
+	r.fires(t, answers("rest: 429 0.000 -- 2 80 - writes"), "QdrantOverloaded")
+	r.fires(t, answers("grpc: 200 0.000 14- 3 80 -"), "QdrantProxyErrors")
 	r.fires(t, page.Close, "QdrantProxyDown")
 	r.fires(t, func() { r.scrapeNothing(t) }, "QdrantProxyAbsent")
 }

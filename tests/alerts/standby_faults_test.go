@@ -74,6 +74,6 @@ func primaryWithoutOtherRegion(t *testing.T, r *release) {
 	}))
 	t.Cleanup(page.Close)
 	r.daemon(t, "", "shepherd_standby_reaches_other_region == 1", "proxy-metrics",
-		"--listen="+qdrantprocess.FreeAddress(t), "--status="+page.URL, "--asked-file="+lookout.AskedFile)
+		"--listen="+qdrantprocess.FreeAddress(t), "--queue-listen=127.0.0.1:0", "--status="+page.URL, "--asked-file="+lookout.AskedFile)
 	r.fires(t, link.Close, "ShepherdPrimaryCannotStepDown")
 }

@@ -38,7 +38,7 @@ const (
 
 // TestDeadNode: Given the default installation, and a client of its Service that writes to ten collections and does not retry; When the node
 // dies that has a server and the client's proxy; Then writes and searches fail for seconds at most, and none is lost. Either proxy finds the snapshots of the other,
-// and the leader hands over before it stops.
+// clients get past the death of both queues, and the leader hands over before it stops.
 func TestDeadNode(t *testing.T) {
 	c := requireCluster(t)
 	requireNodeContainers(t, c)
@@ -47,6 +47,7 @@ func TestDeadNode(t *testing.T) {
 	d.installHardened(t, oneOnEachNode)
 
 	evidence.Run(t, "snapshots_through_either_proxy", d.testSnapshotsThroughEitherProxy)
+	evidence.Run(t, "both_queues_are_killed", d.testBothQueuesAreKilled)
 	evidence.Run(t, "with_a_server_and_the_proxy", func(t *testing.T) {
 		s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 10)
 		node := s.busiestNode(t, (&proxied{deployment: d}).pods(t), "nginx")
@@ -81,6 +82,25 @@ func TestDeadNode(t *testing.T) {
 		assert.Regexp(t, "handed the leadership over|stopping without a handover.*the new leader", string(said))
 		t.Log(regexp.MustCompile(`.*(handed the|without a handover).*`).FindString(string(said)))
 	})
+}
+
+func (d *deployment) testBothQueuesAreKilled(t *testing.T) {
+	const sidecar = "shepherd-proxy-metrics"
+	s := d.beginOutageScene(t, d.enterThrough(t, "q-qdrant-proxy").pooled(t), 1)
+	from, proxies := time.Now(), (&proxied{deployment: d}).pods(t)
+	for _, pod := range proxies {
+		require.NoError(t, d.cluster.Kill(t.Context(), d.namespace, pod.Name, sidecar))
+	}
+	for _, pod := range proxies {
+		_, err := d.cluster.WaitPod(t.Context(), d.namespace, pod.Name, "ready with a new queue", timeouts.Rollout, func(now *corev1.Pod) bool {
+			restarted := func(c corev1.ContainerStatus) bool { return c.Name == sidecar && c.RestartCount > 0 }
+			return k8s.Ready(now) && slices.ContainsFunc(now.Status.InitContainerStatuses, restarted)
+		})
+		require.NoError(t, err)
+	}
+	s.awaitWrites(t)
+	writes, searches := s.finish(t, from, time.Now())
+	assert.LessOrEqual(t, max(writes.Outage, searches.Outage), outageOfADeadNode)
 }
 
 // restartContainerAndSandbox has the kubelet mount the servers' /etc/hosts anew, in both ways in which it does that within a pod.

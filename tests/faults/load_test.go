@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,15 +31,19 @@ import (
 	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 )
 
-// This file has clients that never repeat a call. They write to the collection "written", and search "searched".
+// This file has clients that write to the collection "written", and search "searched".
 
 const loadDimensions = 384
 
 // calls describes them.
 type calls struct {
 	grpc, search bool
-	// batch is the number of points of a write.
-	batch    uint64
+	// batch is the number of points of a write, or of queries of a search.
+	batch uint64
+	// text is the size of each point's payload. With one, a search asks for the payloads.
+	text int
+	// queued writes do not wait until they are applied.
+	queued   bool
 	key      string
 	patience time.Duration
 }
@@ -55,9 +60,12 @@ type call struct {
 type caller struct {
 	calls
 	release *release
-	send    func(ctx context.Context, id uint64) (answered, refused bool)
-	mutex   sync.Mutex
-	made    []call
+	payload string
+	// rest sends a request below /collections/, also for a caller of gRPC.
+	rest  func(ctx context.Context, method, path, body string) (answered, refused bool)
+	send  func(ctx context.Context, id uint64) (answered, refused bool)
+	mutex sync.Mutex
+	made  []call
 }
 
 var lastID atomic.Uint64
@@ -72,34 +80,51 @@ var loadVectors = sync.OnceValues(func() (vectors [][]float32, texts []string) {
 	return vectors, texts
 })
 
+// words returns a text that compresses about as well as prose.
+func words(bytes int) string {
+	var text strings.Builder
+	for random := rand.NewZipf(rand.New(rand.NewPCG(1, 1)), 1.1, 1, 50_000); text.Len() < bytes; {
+		text.WriteString(strconv.FormatUint(7919*random.Uint64(), 36) + " ")
+	}
+	return text.String()[:bytes]
+}
+
 func (r *release) newCaller(c calls, hosts []string) *caller {
-	result := &caller{calls: c, release: r}
-	result.send = result.overREST(hosts)
+	result := &caller{calls: c, release: r, payload: words(c.text)}
+	result.rest, result.send = result.restTo(hosts), result.overREST
 	if c.grpc {
 		result.send = result.overGRPC(hosts)
 	}
 	return result
 }
 
-func (c *caller) overREST(hosts []string) func(context.Context, uint64) (bool, bool) {
+func (c *caller) restTo(hosts []string) func(ctx context.Context, method, path, body string) (bool, bool) {
 	transport := c.release.http.Transport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 4096
 	c.release.t.Cleanup(transport.CloseIdleConnections)
 	client := &http.Client{Transport: transport}
-	_, texts := loadVectors()
-	return func(ctx context.Context, id uint64) (bool, bool) {
-		method, path, body := http.MethodPost, "searched/points/query", `{"query":`+texts[id%uint64(len(texts))]+`}`
-		if !c.search {
-			points := make([]string, c.batch)
-			for i := range c.batch {
-				points[i] = fmt.Sprintf(`{"id":%d,"vector":%s}`, id+i, texts[(id+i)%uint64(len(texts))])
-			}
-			method, path, body = http.MethodPut, "written/points?wait=true", `{"points":[`+strings.Join(points, ",")+`]}`
-		}
+	return func(ctx context.Context, method, path, body string) (bool, bool) {
 		url := c.release.scheme() + "://" + hosts[rand.N(len(hosts))] + ":6333/collections/" + path
 		answer, err := resttest.Send(ctx, client, c.key, method, url, strings.NewReader(body), "Content-Type", "application/json")
 		return err == nil && answer.StatusCode == http.StatusOK, err == nil && answer.StatusCode == http.StatusTooManyRequests
 	}
+}
+
+func (c *caller) overREST(ctx context.Context, id uint64) (answered, refused bool) {
+	_, texts := loadVectors()
+	parts := make([]string, c.batch)
+	for i := range c.batch {
+		vector := texts[(id+i)%uint64(len(texts))]
+		if c.search {
+			parts[i] = fmt.Sprintf(`{"query":%s,"with_payload":%t}`, vector, c.text > 0)
+		} else {
+			parts[i] = fmt.Sprintf(`{"id":%d,"vector":%s,"payload":{"text":"%s"}}`, id+i, vector, c.payload)
+		}
+	}
+	if c.search {
+		return c.rest(ctx, http.MethodPost, "searched/points/query/batch", `{"searches":[`+strings.Join(parts, ",")+`]}`)
+	}
+	return c.rest(ctx, http.MethodPut, fmt.Sprint("written/points?wait=", !c.queued), `{"points":[`+strings.Join(parts, ",")+`]}`)
 }
 
 // overGRPC has 36 connections, as so many pods of an application do. nginx takes 128 calls at once on each.
@@ -119,24 +144,35 @@ func (c *caller) overGRPC(hosts []string) func(context.Context, uint64) (bool, b
 		clients = append(clients, qdrant.NewPointsClient(connection))
 	}
 	vectors, _ := loadVectors()
+	payload := qdrant.NewValueMap(map[string]any{"text": c.payload})
 	return func(ctx context.Context, id uint64) (bool, bool) {
 		ctx, client := metadata.AppendToOutgoingContext(ctx, "api-key", c.key), clients[rand.N(len(clients))]
 		var err error
 		if c.search {
-			_, err = client.Query(ctx, &qdrant.QueryPoints{CollectionName: "searched", Query: qdrant.NewQueryDense(vectors[id%uint64(len(vectors))])})
+			queries := make([]*qdrant.QueryPoints, c.batch)
+			for i := range c.batch {
+				queries[i] = &qdrant.QueryPoints{
+					CollectionName: "searched", Query: qdrant.NewQueryDense(vectors[(id+i)%uint64(len(vectors))]), WithPayload: qdrant.NewWithPayload(c.text > 0),
+				}
+			}
+			_, err = client.QueryBatch(ctx, &qdrant.QueryBatchPoints{CollectionName: "searched", QueryPoints: queries})
 		} else {
 			points := make([]*qdrant.PointStruct, c.batch)
 			for i := range c.batch {
-				points[i] = &qdrant.PointStruct{Id: qdrant.NewIDNum(id + i), Vectors: qdrant.NewVectorsDense(vectors[(id+i)%uint64(len(vectors))])}
+				points[i] = &qdrant.PointStruct{Id: qdrant.NewIDNum(id + i), Vectors: qdrant.NewVectorsDense(vectors[(id+i)%uint64(len(vectors))]), Payload: payload}
 			}
-			_, err = client.Upsert(ctx, &qdrant.UpsertPoints{CollectionName: "written", Points: points, Wait: new(true)})
+			_, err = client.Upsert(ctx, &qdrant.UpsertPoints{CollectionName: "written", Points: points, Wait: new(!c.queued)})
 		}
 		return err == nil, status.Code(err) == codes.ResourceExhausted
 	}
 }
 
-func (c *caller) call() {
-	made := call{due: time.Now(), firstID: lastID.Add(c.batch) - c.batch}
+func (c *caller) newIDs() (first uint64) { return lastID.Add(c.batch) - c.batch }
+
+func (c *caller) call() { c.callWith(c.newIDs()) }
+
+func (c *caller) callWith(firstID uint64) (answered bool) {
+	made := call{due: time.Now(), firstID: firstID}
 	ctx, cancel := context.WithTimeout(c.release.t.Context(), c.patience)
 	defer cancel()
 	made.answered, made.refused = c.send(ctx, made.firstID)
@@ -144,6 +180,39 @@ func (c *caller) call() {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	c.made = append(c.made, made)
+	return made.answered
+}
+
+// insist repeats something until it succeeds, and waits a second in between, as Retry-After asks.
+func (c *caller) insist(succeeds func() bool) {
+	for !succeeds() && wait.Sleep(c.release.t.Context(), time.Second) == nil {
+		continue
+	}
+}
+
+// load sends new points, and repeats the call until it is answered.
+func (c *caller) load() (firstID uint64) {
+	firstID = c.newIDs()
+	c.insist(func() bool { return c.callWith(firstID) })
+	return firstID
+}
+
+// inTurn has some clients each do something again and again. stop waits for the last time.
+func (r *release) inTurn(clients int, do func()) (stop func()) {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var running sync.WaitGroup
+	r.t.Cleanup(running.Wait)
+	for range clients {
+		running.Go(func() {
+			for ctx.Err() == nil {
+				do()
+			}
+		})
+	}
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // atRandom calls at a mean rate whatever the answers are, as many users do. stop waits for the last calls.
@@ -167,15 +236,9 @@ func (c *caller) atRandom(rate float64) (stop func()) {
 func (c *caller) capacity() float64 {
 	const clients, warmUp, length = 16, time.Second, 5 * time.Second
 	began := time.Now().Add(warmUp)
-	var running sync.WaitGroup
-	for range clients {
-		running.Go(func() {
-			for time.Since(began) < length {
-				c.call()
-			}
-		})
-	}
-	running.Wait()
+	stop := c.release.inTurn(clients, c.call)
+	c.release.endure(warmUp + length)
+	stop()
 	return c.answersASecond(began, began.Add(length))
 }
 

@@ -3,11 +3,11 @@
 package faults
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -16,31 +16,30 @@ import (
 	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/qdrant-shepherd/shepherd/client/wait"
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
+	"github.com/qdrant-shepherd/shepherd/internal/testutil/resttest"
 	"github.com/qdrant-shepherd/shepherd/tests/internal/cpulimit"
 )
 
 const (
 	// coresOfServer leaves most of two cores to the clients and the proxies.
 	coresOfServer = 0.25
-	burstLength   = 20 * time.Second
-	lightRate     = 8
-	// derivedLimits follow that CPU limit.
-	derivedLimits = "resources: {requests: {cpu: 250m}, limits: {cpu: 250m}}"
-	noLimits      = "proxy: {limits: {writes: 50000, searches: 50000, connections: 50000}}"
+	burstLength   = 30 * time.Second
+	// settling is the beginning of a burst, which does not count.
+	settling  = 10 * time.Second
+	lightRate = 8
 )
 
 // overload is a burst of three times what the servers can take, beside a light stream of each kind.
 type overload struct {
 	setup
 	calls
-	// cores limits each server, by default to coresOfServer.
-	cores float64
 }
 
-// overloaded is what came of it. The shares are those of the burst's second half.
+// overloaded is what came of it. The shares are those of the settled burst.
 type overloaded struct {
 	capacity, goodput float64
 	// otherKind and otherKey are the shares of the light streams that were answered.
@@ -63,16 +62,32 @@ func (p *pod) serverPID() int {
 	return all[i].PID
 }
 
+// limitCPU gives each server some cores, until the limit is lifted.
+func (r *release) limitCPU(cores float64) (lift func()) {
+	var ends []func()
+	for _, p := range r.pods {
+		ends = append(ends, cpulimit.Start(r.t, p.serverPID(), cores))
+	}
+	return func() {
+		for _, end := range ends {
+			end()
+		}
+	}
+}
+
+func (r *release) createWithoutGraphs(name string) {
+	require.NoError(r.t, r.pods[0].CreateCollection(r.t.Context(), name, clusterapi.Object{
+		"vectors": clusterapi.Object{"size": loadDimensions, "distance": "Cosine"}, "optimizers_config": clusterapi.Object{"indexing_threshold": 0},
+		"shard_number": 3, "replication_factor": 3, "write_consistency_factor": 2, "wal_config": clusterapi.Object{"wal_capacity_mb": 32},
+	}))
+	r.collections = append(r.collections, name)
+	r.awaitActive(0)
+}
+
 // createForLoad makes the collections of a caller. They have no graphs, so a search costs what one in a large collection does.
 func (r *release) createForLoad() {
-	for _, name := range []string{"written", "searched"} {
-		require.NoError(r.t, r.pods[0].CreateCollection(r.t.Context(), name, clusterapi.Object{
-			"vectors": clusterapi.Object{"size": loadDimensions, "distance": "Cosine"}, "optimizers_config": clusterapi.Object{"indexing_threshold": 0},
-			"shard_number": 3, "replication_factor": 3, "write_consistency_factor": 2,
-		}))
-		r.collections = append(r.collections, name)
-	}
-	r.awaitActive(0)
+	r.createWithoutGraphs("written")
+	r.createWithoutGraphs("searched")
 	r.pods[0].load("searched", loadDimensions, 18, 500)
 }
 
@@ -80,23 +95,17 @@ func (o overload) run(t testing.TB) (result overloaded) {
 	o.values += "\nconfig: {service: {jwt_rbac: true}}"
 	r := startRelease(t, o.setup)
 	r.createForLoad()
-	var hosts []string
+	hosts, _ := r.entrances()
 	otherKey := apiKey
-	if o.plain {
-		for _, p := range r.pods {
-			hosts = append(hosts, p.host())
-		}
-	} else {
-		hosts = hostsOf(r.startProxies())
+	if !o.plain {
 		var err error
 		otherKey, err = jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.MapClaims{"access": "m"}).SignedString([]byte(apiKey))
 		require.NoError(t, err)
 	}
-	cores := cmp.Or(o.cores, coresOfServer)
+	lift := r.limitCPU(coresOfServer)
 	var pids []int
 	for _, p := range r.pods {
 		pids = append(pids, p.serverPID())
-		defer cpulimit.Start(t, p.serverPID(), cores)()
 	}
 	cpu := func() (sum float64) {
 		for _, pid := range pids {
@@ -108,22 +117,23 @@ func (o overload) run(t testing.TB) (result overloaded) {
 	burst := r.newCaller(o.calls, hosts)
 	ofOtherKind := r.newCaller(calls{grpc: o.grpc, search: !o.search, batch: 1, key: apiKey, patience: o.patience}, hosts)
 	ofOtherKey := r.newCaller(calls{grpc: o.grpc, search: o.search, batch: 1, key: otherKey, patience: o.patience}, hosts)
+	stops := []func(){ofOtherKind.atRandom(lightRate), ofOtherKey.atRandom(lightRate), r.watchHealth(&result)}
 	result.capacity = burst.capacity()
 
-	stops := []func(){ofOtherKind.atRandom(lightRate), ofOtherKey.atRandom(lightRate), r.watchHealth(&result)}
 	began, before := time.Now(), cpu()
 	stopBurst := burst.atRandom(3 * result.capacity)
 	r.endure(burstLength)
-	half, ended := began.Add(burstLength/2), time.Now()
-	result.busy = (cpu() - before) / (float64(len(pids)) * cores * ended.Sub(began).Seconds())
+	settled, ended := began.Add(settling), time.Now()
+	result.busy = (cpu() - before) / (float64(len(pids)) * coresOfServer * ended.Sub(began).Seconds())
 	stopBurst()
-	r.endure(time.Until(ended.Add(burstLength)))
+	r.endure(time.Until(ended.Add(settling)))
 	for _, stop := range stops {
 		stop()
 	}
+	lift()
 
-	result.goodput = burst.answersASecond(half, ended) / result.capacity
-	result.otherKind, result.otherKey = ofOtherKind.share(half, ended), ofOtherKey.share(half, ended)
+	result.goodput = burst.answersASecond(settled, ended) / result.capacity
+	result.otherKind, result.otherKey = ofOtherKind.share(settled, ended), ofOtherKey.share(settled, ended)
 	result.failsAfter = max(ofOtherKind.failsAfter(ended), ofOtherKey.failsAfter(ended))
 	for _, p := range r.pods {
 		result.fences += p.fences()
@@ -131,7 +141,7 @@ func (o overload) run(t testing.TB) (result overloaded) {
 	}
 	result.changed = r.wrongPoints(burst, ofOtherKind, ofOtherKey)
 	t.Logf("%+v", result)
-	t.Logf("the burst: %s; the other kind: %s; the other key: %s", burst.describe(half, ended), ofOtherKind.describe(half, ended), ofOtherKey.describe(half, ended))
+	t.Logf("the burst: %s; the other kind: %s; the other key: %s", burst.describe(settled, ended), ofOtherKind.describe(settled, ended), ofOtherKey.describe(settled, ended))
 	return result
 }
 
@@ -163,76 +173,104 @@ func (r *release) watchHealth(result *overloaded) (stop func()) {
 	}
 }
 
+// requireNoHarm fails if a server was fenced or a replica given up, or if the points are not those that were acknowledged.
+func (r *release) requireNoHarm(callers ...*caller) {
+	assert.Zero(r.t, r.wrongPoints(callers...), "wrong points")
+	for _, p := range r.pods {
+		assert.Zero(r.t, p.fences(), "fences of %s", p.name)
+	}
+	r.requireNoDeadReplica()
+}
+
 // wrongPoints counts, on each pod, the acknowledged writes that it lacks and the refused ones that it has.
 func (r *release) wrongPoints(callers ...*caller) (wrong int) {
 	r.awaitActive(0)
-	acknowledged, refused := []uint64{}, []uint64{}
+	acknowledged, refused, sent := sets.New[uint64](), sets.New[uint64](), sets.New[uint64]()
 	for _, c := range callers {
 		for _, made := range c.those(func(call) bool { return !c.search }) {
-			if made.answered {
-				acknowledged = append(acknowledged, made.firstID)
-			} else if made.refused {
-				refused = append(refused, made.firstID)
+			switch {
+			case made.answered:
+				acknowledged.Insert(made.firstID)
+			case made.refused:
+				refused.Insert(made.firstID)
+			default:
+				sent.Insert(made.firstID)
 			}
 		}
 	}
 	for _, p := range r.pods {
-		count := func(ids []uint64) (points int) {
-			poll.Eventually(r.t, "a count on "+p.name, func(ctx context.Context) (err error) {
-				points, err = p.Count(ctx, "written", clusterapi.Object{"must": []clusterapi.Object{{"has_id": ids}}}, true)
-				return err
-			})
-			return points
-		}
-		wrong += len(acknowledged) - count(acknowledged) + count(refused)
+		wrong += len(acknowledged) - p.countWritten(acknowledged) + p.countWritten(refused.Difference(acknowledged.Union(sent)))
 	}
 	return wrong
 }
 
+// countWritten returns how many of some points a pod has, once it has applied the writes that did not wait.
+func (p *pod) countWritten(ids sets.Set[uint64]) (points int) {
+	poll.Eventually(p.t, "a count on "+p.name, func(ctx context.Context) (err error) {
+		none := strings.NewReader(`{"filter": {"must": [{"has_id": []}]}}`)
+		_, err = resttest.Send(ctx, p.release.http, apiKey, http.MethodPost, p.URL()+"/collections/written/points/delete?wait=true", none, "Content-Type", "application/json")
+		if err == nil {
+			points, err = p.Count(ctx, "written", clusterapi.Object{"must": []clusterapi.Object{{"has_id": sets.List(ids)}}}, true)
+		}
+		return err
+	})
+	return points
+}
+
+// TestAnOverloadInBatchesIsAnswered asserts no time: without the queue, nothing is answered for as long as the overload lasts.
+func TestAnOverloadInBatchesIsAnswered(t *testing.T) {
+	r := startRelease(t, setup{essential: true, busy: true})
+	r.createWithoutGraphs("written")
+	c := r.newCaller(calls{grpc: true, batch: 100, key: apiKey, patience: 5 * time.Second}, hostsOf(r.startProxies()))
+	lift := r.limitCPU(coresOfServer)
+	capacity := c.capacity()
+	require.Positive(t, capacity)
+	began, stop := time.Now(), c.atRandom(3*capacity)
+	poll.EventuallyTrue(t, "half the capacity, beside refusals", func() bool {
+		return c.refusals() > 0 && time.Since(began) > 15*time.Second && c.answersASecond(time.Now().Add(-5*time.Second), time.Now()) > capacity/2
+	})
+	stop()
+	lift()
+	r.requireNoHarm(c)
+}
+
 // TestAnOverloadedClusterKeepsAnswering has margins for a busy machine. BenchmarkOverload has the targets.
 func TestAnOverloadedClusterKeepsAnswering(t *testing.T) {
-	var with, without overloaded
-	t.Run("without the limits", func(t *testing.T) { without = overload{values: noLimits, grpc: true}.run(t) })
-	t.Run("with them", func(t *testing.T) { with = overload{values: derivedLimits, grpc: true}.run(t) })
-	if with.capacity == 0 || without.capacity == 0 {
+	var with, plain overloaded
+	t.Run("plain Qdrant", func(t *testing.T) { plain = overload{plain: true, grpc: true}.run(t) })
+	t.Run("the default installation", func(t *testing.T) { with = overload{grpc: true}.run(t) })
+	if with.capacity == 0 || plain.capacity == 0 {
 		t.Skip("SKIP: one of the two has not run")
 	}
-	assert.Less(t, without.goodput, with.goodput/2)
-	assert.Less(t, without.otherKey, with.otherKey)
-	assert.Less(t, with.failsAfter, without.failsAfter)
+	assert.Less(t, plain.goodput, with.goodput/2)
+	assert.Less(t, plain.otherKey, with.otherKey)
 	assert.Zero(t, with.unready+with.dead+with.fences+with.changed)
 }
 
-// BenchmarkOverload compares the default installation with Qdrant's own settings, which has no proxy.
+// BenchmarkOverload compares the default installation with Qdrant's own settings, which has no proxy. The targets are a goodput of
+// 0.8, three quarters for the other key, and no harm.
 //
 //	QDRANT_BIN=… go test -v -run '^$' -bench Overload -benchtime 1x -timeout 2h ./tests/faults
 func BenchmarkOverload(b *testing.B) {
-	releases := []struct {
-		name string
-		overload
-	}{
-		{"plain", overload{plain: true}},
-		{"derived", overload{values: derivedLimits}},
-		{"production", overload{cores: 2}},
-		{"too-high", overload{}},
-	}
-	for _, c := range []calls{{batch: 1}, {batch: 1, grpc: true}, {search: true}, {search: true, grpc: true}, {batch: 100, grpc: true}} {
-		for _, release := range releases {
-			release.calls = c
-			b.Run(c.String()+"/"+release.name, func(b *testing.B) { release.run(b).report(b) })
+	for _, o := range []overload{
+		{batch: 1}, {batch: 100}, {search: true, batch: 1}, {search: true, batch: 30}, {batch: 1, disk: true, flush: 30 * time.Millisecond},
+	} {
+		for _, o.grpc = range []bool{false, true} {
+			name := o.calls.String()
+			if o.disk {
+				name += "-slow-disk"
+			}
+			o.plain = false
+			b.Run(name+"/default", func(b *testing.B) { o.run(b).report(b) })
+			o.plain = true
+			b.Run(name+"/plain", func(b *testing.B) { o.run(b).report(b) })
 		}
 	}
-	b.Run("grpc-write-100/eight-places", func(b *testing.B) {
-		overload{values: "proxy: {limits: {writes: 8}}", grpc: true, batch: 100}.run(b).report(b)
-	})
 }
 
 func (c calls) String() string {
-	protocol := map[bool]string{false: "rest", true: "grpc"}[c.grpc]
-	if c.search {
-		return protocol + "-search"
-	}
-	return fmt.Sprintf("%s-write-%d", protocol, c.batch)
+	protocol, kind := map[bool]string{false: "rest", true: "grpc"}[c.grpc], map[bool]string{false: "write", true: "search"}[c.search]
+	return fmt.Sprintf("%s-%s-%d", protocol, kind, c.batch)
 }
 
 func (o overloaded) report(b *testing.B) {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// This file shows that the limits against overload cost a healthy cluster nothing.
+// This file shows that the queue and the limits cost a healthy cluster nothing.
 
 func (c *caller) refusals() int { return len(c.those(func(made call) bool { return made.refused })) }
 
@@ -28,6 +28,36 @@ func TestAThousandCallsAtOnceGetNoRefusal(t *testing.T) {
 		all.Wait()
 		assert.Len(t, c.those(func(made call) bool { return made.answered }), 1000, "%s: %d refusals", kind, c.refusals())
 	}
+}
+
+// TestPatientLoadersGetNoRefusal: Given an overload; When it ends, and 64 loaders use one proxy, and ordinary traffic the other; Then
+// the refusals end, and stay away.
+func TestPatientLoadersGetNoRefusal(t *testing.T) {
+	r := startRelease(t, setup{})
+	r.createWithoutGraphs("written")
+	hosts := hostsOf(r.startProxies())
+	lift := r.limitCPU(coresOfServer)
+	burst := r.newCaller(calls{grpc: true, batch: 100, key: apiKey, patience: 5 * time.Second}, hosts)
+	loaders := r.newCaller(calls{batch: 100, key: apiKey, patience: poll.Within}, hosts[:1])
+	ordinary := r.newCaller(calls{batch: 1, key: apiKey, patience: poll.Within}, hosts[1:])
+	stopBurst := burst.atRandom(3 * burst.capacity())
+	poll.EventuallyTrue(t, "an overload", func() bool { return burst.refusals() > 100 })
+
+	stopLoaders, stopOrdinary := r.inTurn(64, func() { loaders.load() }), ordinary.atRandom(30)
+	stopBurst()
+	refusals, since := 0, time.Now()
+	poll.EventuallyTrue(t, "20 seconds without a refusal", func() bool {
+		if now := loaders.refusals() + ordinary.refusals(); now > refusals {
+			refusals, since = now, time.Now()
+		}
+		return time.Since(since) > 20*time.Second
+	})
+	stopOrdinary()
+	stopLoaders()
+	t.Logf("since then, the loaders: %s; the ordinary traffic: %s", loaders.describe(since, time.Now()), ordinary.describe(since, time.Now()))
+	assert.Equal(t, refusals, loaders.refusals()+ordinary.refusals())
+	lift()
+	r.requireNoHarm(burst, loaders, ordinary)
 }
 
 // BenchmarkPatientClient sends 300 writes a second through one pod of the proxy, as after the death of the other one's node.
@@ -56,17 +86,16 @@ func BenchmarkPatientClient(b *testing.B) {
 	}
 }
 
-// TestADeadServerGivesItsPlacesBack has requests whose clients have left, and whose server froze before its node died.
+// TestADeadServerGivesItsPlacesBack has requests of patient clients, whose server froze before its node died.
 func TestADeadServerGivesItsPlacesBack(t *testing.T) {
 	r := startRelease(t, setup{production: true})
 	r.createForLoad()
 	entrance := r.startProxies()[0]
-	c := r.newCaller(calls{search: true, batch: 1, key: apiKey, patience: time.Second}, []string{entrance.host})
+	c := r.newCaller(calls{search: true, batch: 1, key: apiKey, patience: time.Hour}, []string{entrance.host})
 	freeze(r.pods[2])
 	stop := c.atRandom(20)
-	poll.EventuallyTrue(t, "requests at the frozen server", func() bool { return len(c.those(func(made call) bool { return !made.answered })) > 10 })
-	stop()
-	assert.Positive(t, entrance.inFlight())
+	poll.EventuallyTrue(t, "requests at the frozen server", func() bool { return entrance.inFlight() > 10 })
+	go stop()
 	r.pods[2].loseNode()
 	// The read timeout is longer than this wait.
 	poll.EventuallyTrue(t, "free places", func() bool { return entrance.inFlight() == 0 })

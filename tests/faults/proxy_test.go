@@ -36,8 +36,9 @@ type proxy struct {
 	containers map[string]*childprocess.Process
 }
 
-// startProxies starts two, with Services that offer the pod of a lost node for good.
-func (r *release) startProxies() (proxies []*proxy) {
+// startProxies starts two, with Services that offer the pod of a lost node for good. changes are pairs of texts in the
+// configuration of the second one, and their replacements.
+func (r *release) startProxies(changes ...string) (proxies []*proxy) {
 	nginx, err := profile.FindNginx()
 	if err != nil {
 		r.t.Skip("SKIP:", err)
@@ -45,7 +46,7 @@ func (r *release) startProxies() (proxies []*proxy) {
 	for i := range 2 {
 		p := &proxy{release: r, host: fmt.Sprintf("proxy-%d.%s", i, shepherdtest.Domain), home: r.t.TempDir(), containers: map[string]*childprocess.Process{}}
 		p.sandbox = r.network.newSandbox(p.host)
-		p.start(nginx)
+		p.start(nginx, changes[:i*len(changes)])
 		proxies = append(proxies, p)
 	}
 	offered := ""
@@ -87,7 +88,7 @@ func (r *release) serviceRules() string {
 		rule(allServers, r.pods) + rule(firstServer, r.pods[:1]) + "}\n}\n"
 }
 
-func (p *proxy) start(nginx string) {
+func (p *proxy) start(nginx string, changes []string) {
 	r := p.release
 	spec := r.objects.Deployment(p.t, "q-proxy").Spec.Template.Spec
 	p.setSysctls(spec.SecurityContext.Sysctls)
@@ -98,7 +99,7 @@ func (p *proxy) start(nginx string) {
 	for name, text := range map[string]string{
 		"hosts":       fmt.Sprintf("127.0.0.1 localhost\n%s q-upstream q-searches\n%s q-snapshots\n", allServers, firstServer),
 		"resolv.conf": "nameserver " + r.network.address(1) + "\n",
-		"nginx.conf":  local.Replace(r.objects.ConfigMap(p.t, "q-proxy").Data["nginx.conf"]),
+		"nginx.conf":  local.Replace(strings.NewReplacer(changes...).Replace(r.objects.ConfigMap(p.t, "q-proxy").Data["nginx.conf"])),
 	} {
 		require.NoError(p.t, os.WriteFile(filepath.Join(p.home, name), []byte(text), 0o600))
 	}
@@ -152,6 +153,18 @@ func (p *proxy) url() string { return p.release.scheme() + "://" + p.host + ":63
 func (p *proxy) inFlight() int {
 	// The request for this figure counts too.
 	return int(resttest.Metric(p.t, p.ip+":6338", `shepherd_proxy_connections{state="writing"}`)) - 1
+}
+
+// entrances starts the proxies, and returns the hosts that clients call. With plain Qdrant, those are the servers.
+func (r *release) entrances() (hosts []string, proxies []*proxy) {
+	if !r.plain {
+		proxies = r.startProxies()
+		return hostsOf(proxies), proxies
+	}
+	for _, p := range r.pods {
+		hosts = append(hosts, p.host())
+	}
+	return hosts, nil
 }
 
 func hostsOf(proxies []*proxy) (hosts []string) {

@@ -135,7 +135,7 @@ func TestAdministration(t *testing.T) {
 		"DELETE /collections/a/index/cluster_id": false, "DELETE /collections/a/index/cluster": false, "DELETE /collections/a/vectors/debug": false,
 		"DELETE /collections/a/index/shards%2F0": false, "GET /collections/shards/exists": false, "GET /collections/a/snapshots/cluster-1.snapshot": false,
 		"POST /collections/a%2Fb/cluster": true, "POST /collections/a%2Findex/%63luster": true, "POST /collections/a/cluster/": true,
-		"PUT /quotas": true, "GET /stacktrace": true, "POST /audit/logs": true, "GET /metricsx": true,
+		"PUT /quotas": true, "GET /stacktrace": true, "POST /audit/logs": true, "GET /metricsx": true, "GET /proxy/queue": true,
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		response := call(t, http.DefaultClient, method, "http://"+closed.REST+path, nil)
@@ -311,13 +311,15 @@ func TestMetrics(t *testing.T) {
 	server := serve(t)
 	n := start(t, server, "")
 	certificatetest.NewAuthority(t).Issue(t, x509.Certificate{}).Write(t, n.Directory)
+	n.StopQueue()
 	metrics := qdrantprocess.FreeAddress(t)
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan int)
 	go func() {
 		process := command.Process{Env: func(string) string { return "" }, In: strings.NewReader(""), Out: io.Discard, Err: io.Discard}
 		ended <- command.Run(ctx, "test", []string{
-			"proxy-metrics", "--listen=" + n.Measures, "--metrics-listen=" + metrics, "--status=http://" + n.Status + "/status", "--certificate=" + n.Directory + "/tls.crt",
+			"proxy-metrics", "--listen=" + n.Measures, "--queue-listen=" + n.Queue, "--metrics-listen=" + metrics,
+			"--status=http://" + n.Status + "/status", "--certificate=" + n.Directory + "/tls.crt",
 		}, process)
 	}()
 	t.Cleanup(func() {

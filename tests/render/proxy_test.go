@@ -39,11 +39,25 @@ func TestMetricsOfTheProxy(t *testing.T) {
 
 	for name, without := range map[string]string{"shepherd": values, "metrics": withShepherd + "proxy: {enabled: true}\nmetrics: {enabled: false}"} {
 		o := chart.Render(t, without)
-		for _, container := range o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers {
-			assert.Equal(t, "shepherd-proxy-checks", container.Name, name)
-		}
 		assert.Len(t, o.Service(t, "q-qdrant-proxy").Spec.Ports, 2, name)
-		assert.NotContains(t, o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], "syslog", name)
+		queued := name != "shepherd"
+		assert.Equal(t, queued, len(o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers) > 0, name)
+		for _, directive := range []string{"syslog", "auth_request"} {
+			assert.Equal(t, queued, strings.Contains(o.ConfigMap(t, "q-qdrant-proxy").Data["nginx.conf"], directive), "%s without %s", directive, name)
+		}
+	}
+}
+
+func TestTheQueueGetsTheResourcesThatItNeeds(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		"{}":                             "100m 0 128Mi",
+		"resources: {limits: {cpu: 16}}": "100m 0 469Mi",
+		"shepherd: {resources: {requests: {cpu: 50m}, limits: {cpu: 50m, memory: 64Mi}}}": "100m 500m 118Mi",
+		"shepherd: {resources: {requests: {cpu: 1}, limits: {cpu: 1, memory: 1Gi}}}":      "1 1 1Gi",
+	} {
+		got := chart.Render(t, values, chart.DefaultInstallation()).Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers[0].Resources
+		assert.Equal(t, want, fmt.Sprint(got.Requests.Cpu(), got.Limits.Cpu(), got.Limits.Memory()), values)
 	}
 }
 
@@ -52,7 +66,8 @@ func TestShepherdChecksRequestsBesideTheProxy(t *testing.T) {
 	t.Parallel()
 	o := chart.Render(t, "metrics: {enabled: false, serviceMonitor: {enabled: false}, prometheusRule: {enabled: false}, dashboard: {enabled: false}}", chart.DefaultInstallation())
 	sidecars := o.Deployment(t, "q-qdrant-proxy").Spec.Template.Spec.InitContainers
-	require.Len(t, sidecars, 1)
+	require.Len(t, sidecars, 2)
+	sidecars = sidecars[1:]
 	assert.Equal(t, []string{"proxy-checks"}, sidecars[0].Args)
 	require.Len(t, sidecars[0].VolumeMounts, 1)
 	assert.Equal(t, "servers", sidecars[0].VolumeMounts[0].Name)

@@ -31,7 +31,7 @@ func TestAMetricShowsThatAPrimaryWouldNotStepDown(t *testing.T) {
 	asked, log, registry := t.TempDir()+"/asked", slog.New(slog.NewTextHandler(t.Output(), nil)), prometheus.NewRegistry()
 	var running sync.WaitGroup
 	running.Go(func() {
-		assert.ErrorIs(t, proxymetrics.Run(t.Context(), proxymetrics.Options{Listen: "127.0.0.1:0", AskedFile: asked, Registerer: registry, Log: log}), context.Canceled)
+		assert.ErrorIs(t, proxymetrics.Run(t.Context(), proxymetrics.Options{Listen: "127.0.0.1:0", QueueListen: "127.0.0.1:0", AskedFile: asked, Registerer: registry, Log: log}), context.Canceled)
 	})
 	t.Cleanup(running.Wait)
 	reaches := func(source clusterclient.Cluster) (value float64) {

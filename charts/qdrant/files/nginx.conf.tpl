@@ -62,8 +62,8 @@ http {
         default "(not ASCII)";
     }
     log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
-    {{- if include "qdrant.proxy.measured" . }}
-    log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $overloaded';
+    {{- if $checked }}
+    log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $request_id $request_length $proxy_host $overloaded';
     {{- end }}
     {{- range $proxy.trustedNetworks }}
     set_real_ip_from {{ . }};
@@ -87,6 +87,9 @@ http {
     {{- end }}
     {{- end }}
     {{- include "qdrant.proxy.overloadZones" . | nindent 4 }}
+    {{- if $checked }}
+    {{- include "qdrant.proxy.queueUpstream" . | nindent 4 }}
+    {{- end }}
     limit_req_status 429;
     limit_conn_status 429;
     client_header_timeout 10s;
@@ -154,6 +157,16 @@ http {
     map $request_uri $climbs {
         "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
     }
+
+    # Compressing the answer of a search would take a fifth of its CPU time.
+    map $target $compressible {
+        "~^/(collections/[^/]+/{{ $reads.restSearches }}/?|qdrant\.{{ $reads.grpcSearches }})$" no;
+    }
+    {{- range list "accept_encoding" "grpc_accept_encoding" }}
+    map $compressible ${{ . }} {
+        "" $http_{{ . }};
+    }
+    {{- end }}
 
     # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
     map "$status$upstream_http_retry_after" $retry_after {
@@ -246,6 +259,9 @@ http {
             return {{ $code }} '{"status":{"error":"{{ $text }}"},"time":0}';
         }
         {{- end }}
+        {{- if $checked }}
+        error_page 401 = @429; # a refusal of the queue
+        {{- end }}
         if ($refused) {
             return 403;
         }
@@ -264,6 +280,11 @@ http {
             return 403 '{"status":{"error":"{{ $steppedDown }}"},"time":0}';
         }
         {{- end }}
+        {{- if $checked }}
+        if ($uri = /proxy/queue) {
+            break; # it shares $route with the request for which it asks
+        }
+        {{- end }}
         if ($route) {
             rewrite ^ $route last;
         }
@@ -275,7 +296,7 @@ http {
         proxy_socket_keepalive on; # frees the places of the requests that a dead node has
         # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
         proxy_next_upstream_timeout 15s;
-        # Nothing is stored here: a client without a key could fill the disk.
+        # Nothing is stored on the disk: a client without a key could fill it.
         proxy_request_buffering off;
         proxy_max_temp_file_size 0;
         {{- if $secure }}
@@ -311,8 +332,22 @@ http {
         location = /proxy/writes {
             internal;
             lingering_time 1s;
+            {{- if $checked }}
+            auth_request /proxy/queue;
+            recursive_error_pages on;
+            {{- range list 413 429 502 504 }}
+            error_page {{ . }} @{{ . }};
+            {{- end }}
+            error_page 401 = @429;
+            error_page 403 = @read-body;
+            error_page 500 = @unsent;
+            {{- end }}
             proxy_pass {{ include "qdrant.scheme" . }}://rest$request_uri;
         }
+        {{- if $checked }}
+        {{- include "qdrant.proxy.queueLocations" . | nindent 8 }}
+        {{- include "qdrant.proxy.largeWriteLocations" . | nindent 8 }}
+        {{- end }}
         # Snapshots have any size, and take their time.
         location = /proxy/snapshots {
             internal;
@@ -357,13 +392,17 @@ http {
         client_max_body_size 0; # as the server
         add_header X-Request-Id $id always;
         {{- include "qdrant.proxy.limits" . | nindent 8 }}
+        {{- if $checked }}
+        auth_request /proxy/queue;
+        {{- include "qdrant.proxy.queueLocations" . | nindent 8 }}
+        {{- end }}
 
         # Errors of the proxy are errors of gRPC, which come with the status 200.
         {{- range $code, $statuses := dict
           "3 the request is invalid" (list 400)
           "4 the server has not answered in time" (list 408 504)
           "7 the proxy does not allow this call" (list 403)
-          "8 too many requests" (list 429)
+          "8 too many requests" (list 401 429)
           "12 there is no such call" (list 404 405)
           "14 no server answers" (list 500 502 503) }}
         {{- $number := splitList " " $code | first }}
@@ -393,6 +432,7 @@ http {
         grpc_set_header X-Request-Id $id;
         grpc_set_header X-Forwarded-For $remote_addr;
         grpc_set_header Forwarded "";
+        grpc_set_header grpc-accept-encoding $grpc_accept_encoding;
         grpc_connect_timeout {{ $connectTimeout }};
         grpc_read_timeout 5m;
         grpc_send_timeout 5m;

@@ -126,7 +126,7 @@ func Root(version string, process Process) *cobra.Command {
 		cmd("slo", "Probe the availability, latency and recall of the collections in slo.collections", none, &sloOptions{}),
 		cmd("ship-audit", "Print the audit log of this pod, and bound its size (sidecar)", none, &shipAuditOptions{}),
 		cmd("proxy-checks", "Look at the cluster before requests that would give wrong data (sidecar of the proxy)", none, &proxyChecksOptions{}),
-		cmd("proxy-metrics", "Serve metrics of the proxy (sidecar)", none, &proxyMetricsOptions{}),
+		cmd("proxy-metrics", "Queue the requests of the proxy, and serve its metrics (sidecar)", none, &proxyMetricsOptions{}),
 		cmd("claim-templates", "Change the sizes and classes of the claim templates before an upgrade (hook)", none, &claimTemplatesOptions{}),
 		cmd("generate-key", "Create the Secret with the API keys, unless it exists", none, &generateKeyOptions{}),
 		cmd("generate-certificate", "Create the Secrets with a CA and the server certificate, unless they exist", none, &generateCertificateOptions{}),

@@ -152,6 +152,7 @@ proxy_set_header Referer "request:$id"; # the server logs this header, and no id
 proxy_set_header X-Forwarded-For $remote_addr;
 proxy_set_header Forwarded ""; # the server would believe it
 proxy_set_header X-Forwarded-Proto $scheme;
+proxy_set_header Accept-Encoding $accept_encoding;
 {{- end }}
 
 {{- define "qdrant.proxy.limits" -}}
@@ -178,7 +179,7 @@ Usage: {{ include "qdrant.proxy.trust" (dict "root" . "module" "proxy") }}
 {{ .module }}_ssl_name {{ include "qdrant.service.domain" (dict "root" .root "service" (include "qdrant.fullname" .root)) }};
 {{- end }}
 
-{{/* Whether shepherd measures the proxy: "true", or empty. */}}
+{{/* Whether Prometheus gets the metrics of the proxy: "true", or empty. */}}
 {{- define "qdrant.proxy.measured" -}}
 {{- if and .Values.proxy.enabled .Values.shepherd.enabled .Values.metrics.enabled -}}true{{- end -}}
 {{- end }}
@@ -190,13 +191,13 @@ Usage: {{ include "qdrant.proxy.accessLogs" (dict "root" . "api" "rest") }}
 {{- define "qdrant.proxy.accessLogs" -}}
 {{- if or (not .root) (not .api) }}{{ fail "qdrant.proxy.accessLogs: needs root and api" }}{{ end -}}
 access_log /dev/stdout access;
-{{- if include "qdrant.proxy.measured" .root }}
+{{- if include "qdrant.proxy.checked" .root }}
 access_log syslog:server=127.0.0.1:6339,nohostname,tag={{ .api }} measures;
 {{- end }}
 {{- end }}
 
 {{/*
-The sidecar with the metrics of the proxy. As a native sidecar, it still counts the last requests of a pod that ends.
+The sidecar with the queue and the metrics of the proxy. As a native sidecar, it still serves the last requests of a pod that ends.
 */}}
 {{- define "qdrant.proxy.metricsContainer" -}}
 {{- $primary := eq (toString .Values.standby.role) "primary" -}}
@@ -217,12 +218,14 @@ The sidecar with the metrics of the proxy. As a native sidecar, it still counts 
   ports:
     - {name: shepherd, containerPort: 6338, protocol: TCP}
   livenessProbe:
+    # While it hangs, writes wait. But a restart forgets an overload, so a node that is short of CPU gets 30 seconds.
     httpGet: {path: /healthz, port: shepherd}
-    periodSeconds: 10
+    periodSeconds: 5
     timeoutSeconds: 5
-    failureThreshold: 6
+    failureThreshold: 7
+    terminationGracePeriodSeconds: 1
   resources:
-    {{- include "qdrant.resources" .Values.shepherd.resources | nindent 4 }}
+    {{- include "qdrant.proxy.queueResources" . | nindent 4 }}
   securityContext:
     {{- toYaml .Values.securityContext | nindent 4 }}
   {{- if or $primary (include "qdrant.proxy.tls.secretName" .) }}

@@ -1,6 +1,6 @@
 {{/*
-The proxy's limits on the work in flight. A server queues requests without a bound. Once their wait exceeds the patience of its
-clients, it works only for those that have left.
+The proxy's fixed limits on the requests in flight. They bound the queue, and stand in for it without shepherd. A server queues
+requests without a bound. Once their wait exceeds the patience of its clients, it works only for those that have left.
 */}}
 
 {{/*
@@ -68,7 +68,7 @@ map $kind $key_{{ $kind }} {
 limit_conn_zone $all_{{ $kind }} zone=all_{{ $kind }}:64k;
 limit_conn_zone $key_{{ $kind }} zone=key_{{ $kind }}:{{ div (int $places) 4 | add 256 }}k;
 {{- end }}
-{{- if include "qdrant.proxy.measured" . }}
+{{- if include "qdrant.proxy.checked" . }}
 # nginx evaluates a map when a limit needs it, so $counted is empty if the limit of the address has refused the request.
 map $limit_conn_status $overloaded {
     REJECTED $counted;
@@ -89,6 +89,10 @@ limit_conn keyless 64;
 
 {{/* For a location of REST whose reads have a place. */}}
 {{- define "qdrant.proxy.holdPlace" -}}
+{{ if include "qdrant.proxy.checked" . -}}
+auth_request /proxy/queue;
+{{ else -}}
 proxy_ignore_client_abort on; # the server works on
+{{ end -}}
 lingering_time 1s; # a wrong key with a slow body would keep its place
 {{- end }}

@@ -55,10 +55,8 @@ spec:
       {{- if $gated }}
         {{- include "qdrant.standby.gate" . | trim | nindent 8 }}
       {{- end }}
-      {{- if include "qdrant.proxy.measured" . }}
-        {{- include "qdrant.proxy.metricsContainer" . | nindent 8 }}
-      {{- end }}
       {{- if include "qdrant.proxy.checked" . }}
+        {{- include "qdrant.proxy.metricsContainer" . | nindent 8 }}
         {{- include "qdrant.proxy.checksContainer" . | nindent 8 }}
       {{- end }}
       containers:
@@ -116,6 +114,9 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/nginx/qdrant, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if include "qdrant.proxy.checked" . }}
+            - {name: bodies, mountPath: /tmp/client}
+            {{- end }}
             {{- if include "qdrant.proxy.tls.secretName" . }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
@@ -129,6 +130,10 @@ spec:
           configMap: {name: {{ include "qdrant.proxy.name" . | quote }}{{ with .Values.standby.role }}, items: [{key: {{ . }}.conf, path: nginx.conf}]{{ end }}}
         - name: tmp
           emptyDir: {}
+        {{- if include "qdrant.proxy.checked" . }}
+        - name: bodies
+          emptyDir: {medium: Memory, sizeLimit: {{ include "qdrant.proxy.bodiesSize" . }}}
+        {{- end }}
         {{- with and $gated (include "qdrant.shepherd.peerVolumes" .) }}
         {{- . | trim | nindent 8 }}
         {{- end }}

@@ -63,8 +63,13 @@ var releaseRows = []row{
 		},
 		{
 			id: 91, title: "Refusals for overload", unit: "reqps",
-			about:   "Requests that the proxy refused because the servers had too many of their kind in flight.",
+			about:   "Requests that the proxy refused because the servers had too many of their kind.",
 			queries: []query{{"{{kind}}", `sum by (kind) (rate(shepherd_proxy_overload_refusals_total{SHEPHERD}[$__rate_interval]))`}},
+		},
+		{
+			id: 92, title: "Wait in the proxy's queue", unit: "s",
+			about:   "The p95 of the time for which admitted requests have waited in the queue. It rises when the servers are at their capacity.",
+			queries: []query{{"{{kind}}", `histogram_quantile(0.95, sum by (le, kind) (rate(shepherd_proxy_queue_wait_seconds_bucket{SHEPHERD}[$__rate_interval])))`}},
 		},
 		{
 			id: 58, title: "Connections to the proxy",

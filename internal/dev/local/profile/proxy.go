@@ -35,14 +35,15 @@ func AddressesOf(server *qdrantprocess.Server) Addresses {
 // Proxy is a running nginx.
 type Proxy struct {
 	Addresses
-	// Status is the address for probes, and Measures the one at which shepherd can measure the requests.
-	Status, Measures string
+	// Status is the address for probes. Shepherd takes the access log at Measures, and the questions of nginx at Queue.
+	Status, Measures, Queue string
 	// Directory has access.log, and the certificate.
 	Directory string
 	process   *childprocess.Process
 	// checks is the address of shepherd's checks.
 	checks     string
 	stopChecks func() error
+	stopQueue  func()
 }
 
 // FindNginx returns the path of NGINX_BIN, or of the nginx on the PATH.
@@ -54,19 +55,19 @@ func FindNginx() (string, error) {
 	return path, nil
 }
 
-// StartProxy runs nginx with a rendered configuration, and shepherd's checks beside it. A Service without session affinity leads
+// StartProxy runs nginx with a rendered configuration, and shepherd's checks and queue beside it. A Service without session affinity leads
 // to each of spread in turn, and any other one to server.
 func StartProxy(ctx context.Context, directory, config string, server Addresses, spread ...Addresses) (*Proxy, error) {
 	binary, err := FindNginx()
 	if err != nil {
 		return nil, err
 	}
-	ports, err := qdrantprocess.FreePorts(ctx, 4)
+	ports, err := qdrantprocess.FreePorts(ctx, 5)
 	if err != nil {
 		return nil, err
 	}
 	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
-	p := &Proxy{REST: address(0), GRPC: address(1), Status: address(2), Measures: address(3), Directory: directory}
+	p := &Proxy{REST: address(0), GRPC: address(1), Status: address(2), Measures: address(3), Queue: address(4), Directory: directory}
 	if len(spread) == 0 {
 		spread = []Addresses{server}
 	}
@@ -86,6 +87,7 @@ func StartProxy(ctx context.Context, directory, config string, server Addresses,
 	if err != nil {
 		return nil, errors.Join(err, p.stopChecks())
 	}
+	p.startQueue(ctx)
 	if err := wait.Until(ctx, "nginx to listen", wait.Options{}, p.listens); err != nil {
 		return nil, errors.Join(err, p.Stop())
 	}
@@ -156,6 +158,7 @@ func (p *Proxy) localize(config string, server Addresses, spread []Addresses) st
 		"listen 8080", "listen "+p.Status,
 		"127.0.0.1:6339,", p.Measures+",",
 		"server 127.0.0.1:6341", "server "+p.checks,
+		"server 127.0.0.1:6343", "server "+p.Queue,
 		"include /tmp/resolver.conf;", "",
 		"/tmp/", p.Directory+"/",
 		"/servers/", p.Directory+"/",
@@ -169,11 +172,14 @@ func (p *Proxy) listens(ctx context.Context) error {
 		text, err := os.ReadFile(filepath.Join(p.Directory, "log"))
 		return wait.Permanent(errors.Join(fmt.Errorf("it ended: %s", text), err))
 	}
-	connection, err := new(net.Dialer).DialContext(ctx, "tcp", p.Status)
-	if err != nil {
-		return err
+	for _, address := range []string{p.Status, p.Queue} {
+		connection, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		_ = connection.Close()
 	}
-	return connection.Close()
+	return nil
 }
 
 // Workers returns the processes that serve requests. Without /proc, there are none.
@@ -188,8 +194,14 @@ func (p *Proxy) Workers() (workers []procfs.Proc) {
 	return workers
 }
 
-// StopChecks leaves nginx without its sidecar.
+// StopQueue leaves nginx without its queue, and frees Measures and Queue.
+func (p *Proxy) StopQueue() { p.stopQueue() }
+
+// StopChecks leaves nginx without its checks.
 func (p *Proxy) StopChecks() error { return p.stopChecks() }
 
-// Stop ends nginx and the checks.
-func (p *Proxy) Stop() error { return errors.Join(p.process.Stop(time.Minute), p.stopChecks()) }
+// Stop ends nginx and its sidecars.
+func (p *Proxy) Stop() error {
+	defer p.stopQueue()
+	return errors.Join(p.process.Stop(time.Minute), p.stopChecks())
+}

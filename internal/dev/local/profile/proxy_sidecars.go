@@ -9,13 +9,31 @@ import (
 	"regexp"
 	"sync"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxychecks"
+	"github.com/qdrant-shepherd/shepherd/internal/shepherd/proxymetrics"
 )
 
 var verifiedName = regexp.MustCompile(`proxy_ssl_name (\S+);`)
 
-// startChecks runs what the sidecar of the proxy does, in this process.
+// startQueue runs the proxy's other sidecar in this process. If it cannot listen, the wait for the proxy says so.
+func (p *Proxy) startQueue(ctx context.Context) {
+	running, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var ended sync.WaitGroup
+	ended.Go(func() {
+		_ = proxymetrics.Run(running, proxymetrics.Options{
+			Listen: p.Measures, QueueListen: p.Queue, Registerer: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
+		})
+	})
+	p.stopQueue = func() {
+		stop()
+		ended.Wait()
+	}
+}
+
+// startChecks runs the proxy's sidecar with the checks in this process.
 func (p *Proxy) startChecks(ctx context.Context, config string, server Addresses, spread []Addresses) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
