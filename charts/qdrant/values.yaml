@@ -321,7 +321,7 @@ shepherd:
   # -- Log level. Log lines are JSON on standard output. A change restarts the servers; tend has its own level.
   # @enum: debug, info, warn, error
   logLevel: info
-  # -- Resources of the sidecar and of the init container.
+  # -- Resources of the sidecars and of the init container. The sidecar with the proxy's queue gets more if it needs that.
   resources:
     # -- Requests of each container.
     # @type: amounts
@@ -1253,7 +1253,8 @@ proxy:
   # -- Allow administrative requests, such as `/metrics`, full snapshots and changes of the
   # cluster. What the dashboard reads is allowed in any case, if `server.dashboard` is true.
   administration: false
-  # -- Limits for each client, and against overload. Each pod of the proxy counts separately.
+  # -- Limits for each client, and outer bounds of the queue against overload, which needs shepherd. Each pod of the proxy
+  # counts separately.
   limits:
     # -- Concurrent writes of points with one key. All keys together get a quarter more. null: 500 for each core of a
     # server's CPU limit, or else of its request, which counts as at least half a core. More than two pods of the proxy

@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -101,6 +102,9 @@ func (r *release) newCaller(c calls, hosts []string) *caller {
 func (c *caller) restTo(hosts []string) func(ctx context.Context, method, path, body string) (bool, bool) {
 	transport := c.release.http.Transport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 4096
+	// Each call that waits takes a connection. Hundreds of full handshakes a second would leave the servers none of two cores.
+	transport.TLSClientConfig.ClientSessionCache = tls.NewLRUClientSessionCache(0)
+	transport.TLSClientConfig.CurvePreferences = []tls.CurveID{tls.X25519}
 	c.release.t.Cleanup(transport.CloseIdleConnections)
 	client := &http.Client{Transport: transport}
 	return func(ctx context.Context, method, path, body string) (bool, bool) {

@@ -3,8 +3,6 @@
 package faults
 
 import (
-	"fmt"
-	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	_ "google.golang.org/grpc/encoding/gzip" // the client then accepts it, as Python's does
 
+	"github.com/qdrant-shepherd/shepherd/internal/clusterapi"
 	"github.com/qdrant-shepherd/shepherd/internal/stat"
 )
 
@@ -22,11 +21,10 @@ import (
 //	QDRANT_BIN=… go test -v -run '^$' -bench CostOfTheQueue -benchtime 1x ./tests/faults
 func BenchmarkCostOfTheQueue(b *testing.B) {
 	r := startRelease(b, setup{withoutTend: true})
-	r.createForLoad()
+	r.createWithoutGraphs("written")
+	r.createWithoutGraphs("searched")
+	r.fillWithTexts()
 	proxies := r.startProxies("auth_request /proxy/queue;", "", "map $target $compressible", `map "" $compressible`)
-	filler := r.newCaller(calls{key: apiKey}, hostsOf(proxies))
-	filled, _ := filler.rest(b.Context(), http.MethodPost, "searched/points/payload?wait=true", fmt.Sprintf(`{"filter": {}, "payload": {"text": %q}}`, words(1000)))
-	require.True(b, filled)
 	for _, kind := range []calls{{search: true, batch: 1, text: 1000}, {search: true, batch: 1, text: 1000, grpc: true}, {batch: 1, grpc: true}, {batch: 100, grpc: true}} {
 		kind.key, kind.patience = apiKey, poll.Within
 		callers := []*caller{r.newCaller(kind, hostsOf(proxies[:1])), r.newCaller(kind, hostsOf(proxies[1:]))}
@@ -44,6 +42,20 @@ func BenchmarkCostOfTheQueue(b *testing.B) {
 		b.Logf("%s: %.2f CPU ms, and %.2f without; the ratio is %.2f (%.2f–%.2f)",
 			kind, stat.SpreadOf(with).Median, stat.SpreadOf(without).Median, ratio.Median, ratio.Min, ratio.Max)
 		b.ReportMetric(ratio.Median, kind.String())
+	}
+}
+
+// fillWithTexts gives each point a text of its own. They are as many as createForLoad has.
+func (r *release) fillWithTexts() {
+	const count = 9000
+	vectors, _ := loadVectors()
+	text := words(1000 * count)
+	points := make([]clusterapi.Object, count)
+	for id := range points {
+		points[id] = clusterapi.Object{"id": id, "vector": vectors[id%len(vectors)], "payload": clusterapi.Object{"text": text[1000*id:][:1000]}}
+	}
+	for batch := range slices.Chunk(points, 500) {
+		require.NoError(r.t, r.pods[0].Upsert(r.t.Context(), "searched", batch...))
 	}
 }
 

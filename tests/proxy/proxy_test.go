@@ -268,7 +268,7 @@ func TestSnapshotsPassThrough(t *testing.T) {
 	assert.NotContains(t, []int{http.StatusRequestEntityTooLarge, http.StatusBadGateway, http.StatusOK}, response.StatusCode, response.Text)
 }
 
-// TestARenewedCertificate: Given a proxy with TLS; When its certificate is replaced; Then the next connection gets the new
+// TestARenewedCertificate: Given a proxy with TLS; When its certificate is replaced; Then connections soon get the new
 // one, without a restart.
 func TestARenewedCertificate(t *testing.T) {
 	t.Parallel()
@@ -280,7 +280,11 @@ func TestARenewedCertificate(t *testing.T) {
 			client := &http.Client{Transport: &http.Transport{
 				TLSClientConfig: &tls.Config{RootCAs: certificate.Pool(t), ServerName: name, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: http2, DisableKeepAlives: true,
 			}}
-			response := call(t, client, "GET", "https://"+n.REST+"/collections", nil)
+			var response resttest.Answer
+			patiently.Eventually(t, "the certificate for "+name, func(ctx context.Context) (err error) {
+				response, err = resttest.Send(ctx, client, key, "GET", "https://"+n.REST+"/collections", nil)
+				return err
+			})
 			assert.Equal(t, protocol, response.Proto)
 			secured := maps.Clone(headers)
 			secured["Strict-Transport-Security"] = "max-age=31536000; includeSubDomains"
@@ -288,6 +292,7 @@ func TestARenewedCertificate(t *testing.T) {
 		}
 	}
 	certificate := certificatetest.NewAuthority(t).Issue(t, x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
+	n = start(t, serve(t), "tls: {existingSecret: public}")
 	certificate.Write(t, n.Directory)
 	for _, address := range []string{n.REST, n.GRPC} {
 		assert.ElementsMatch(t, certificatetest.Modern, certificate.Accepted(t, address))

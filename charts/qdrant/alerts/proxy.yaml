@@ -64,11 +64,10 @@ groups:
         annotations:
           summary: Qdrant gets more requests than it can take
           description: >-
-            For 5 minutes, the proxy has refused {{ $labels.kind }}, because the servers had too many in flight. They are
+            For 5 minutes, the proxy has refused {{ $labels.kind }}, because the servers could not keep up. They are
             {{ $value | humanizePercentage }} of all requests.
           runbook: >-
-            For searches, add pods. For writes, send batches, or give the servers more CPU or faster disks. If the
-            servers are idle, raise proxy.limits.
+            For searches, add pods. For writes, send batches, or give the servers more CPU or faster disks.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantOverloaded.md
 
       # Refusals for overload have the same status, and the alert above.

@@ -1,5 +1,5 @@
 {{/*
-nginx.conf, for nginx 1.22 and later.
+nginx.conf, for nginx 1.28 and later.
 
 An add_header in a location removes all that it would inherit, so those of REST are in one place, and no location of REST
 has any. The upstreams name the same address several times: with only one, nginx would not try a second time when a server
@@ -227,12 +227,14 @@ http {
     {{- end }}
     {{- if include "qdrant.proxy.tls.secretName" . }}
 
-    # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
+    # Variables make nginx read the files again, so that a renewed certificate needs no restart. To do that at each handshake would
+    # take most of its CPU in an overload, in which clients keep connecting anew.
     map $nginx_version $certificate {
         default /tls;
     }
     ssl_certificate $certificate/tls.crt;
     ssl_certificate_key $certificate/tls.key;
+    ssl_certificate_cache max=2 valid=1s;
     ssl_protocols TLSv1.2 TLSv1.3;
     ssl_ciphers ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305;
     ssl_session_cache shared:tls:10m;

@@ -57,13 +57,15 @@ type model struct {
 // scene is what happens for some seconds.
 type scene struct {
 	seconds int
+	kind    string
 	streams []stream
 	// stall is for how many seconds the servers do nothing, from the tenth on.
 	stall int
 }
 
 func (s scene) run(seed uint64) *model {
-	m := &model{random: rand.New(rand.NewPCG(seed, 0)), agenda: map[int][]func(){}, pods: [2]*queue{newQueue(), newQueue()}, last: map[[2]any]int{}}
+	kind := cmp.Or(s.kind, "writes")
+	m := &model{random: rand.New(rand.NewPCG(seed, 0)), agenda: map[int][]func(){}, pods: [2]*queue{newQueue(kind), newQueue(kind)}, last: map[[2]any]int{}}
 	m.at(10_000, func() {
 		for i := range m.free {
 			m.free[i] = max(m.free[i], m.now) + 1000*s.stall

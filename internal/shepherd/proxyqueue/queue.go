@@ -1,6 +1,6 @@
 // Package proxyqueue decides when nginx may send a request to the servers. It sees no body, no answer and no key.
 //
-// The servers get about as much work as they finish in two seconds. The other requests wait here, where a client that leaves costs
+// The servers get about as much work as they finish in a second. The other requests wait here, where a client that leaves costs
 // nothing. None is refused until the arrivals have outrun the answers for eight seconds, and clients are leaving. A burst ends, a stall
 // ends, and a bulk loader sends no faster than it is answered, so none of them does that. The usual limiters take a rising latency
 // for an overload, and refuse all three.
@@ -45,16 +45,16 @@ type decision struct {
 
 // queue has the requests of one kind. It has no clock and no effects: each event returns the decisions that follow from it.
 type queue struct {
-	now, arrivals int
-	requests      map[string]*request
+	depth, now, arrivals int
+	requests             map[string]*request
 	// nginx cannot tell a wrong key. So only the proven keys, which have had a success, share a pool, and each other has its own.
 	proven *lru.Cache
 	shared *pool
 	own    map[string]*pool
 }
 
-func newQueue() *queue {
-	return &queue{requests: map[string]*request{}, proven: lru.New(provenKeys), shared: newPool(true), own: map[string]*pool{}}
+func newQueue(kind string) *queue {
+	return &queue{depth: depths[kind], requests: map[string]*request{}, proven: lru.New(provenKeys), shared: newPool(true), own: map[string]*pool{}}
 }
 
 func (q *queue) arrive(id, key string) []decision {
@@ -101,7 +101,7 @@ func (q *queue) end(id string, outcome Outcome, bytes int) []decision {
 		p.second.left++
 	}
 	if r.sent {
-		places, ticks := earnings(outcome, bytes, q.now-r.since, r.line.latency())
+		places, ticks := earnings(outcome, q.depth, bytes, q.now-r.since, r.line.latency())
 		p.earn(places, q.now+ticks)
 	}
 	r.abandoned = outcome == Left && r.holdsPlace // the server works on

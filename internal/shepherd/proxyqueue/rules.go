@@ -37,6 +37,10 @@ const (
 	trial    = 3
 )
 
+// depths have the work that the servers get of each kind, as the ticks in which they finish it. Searches have less, because each step
+// of a write waits behind them.
+var depths = map[string]int{"writes": 12, "searches": 4}
+
 // sparePlaces need not be earned.
 const sparePlaces = 4
 
@@ -44,12 +48,11 @@ const sparePlaces = 4
 func leaseOf(latency int) int { return max(lease, 2*latency) }
 
 // earnings returns how many places the end of a request adds, and for how many ticks. age is the time since its admission.
-func earnings(outcome Outcome, bytes, age, latency int) (places, ticks int) {
+func earnings(outcome Outcome, depth, bytes, age, latency int) (places, ticks int) {
 	switch {
 	case outcome == Answered:
-		// The servers get as much work as they finish in two seconds, and of large requests down to one second of it. So a bulk load
-		// through one pod of the proxy yields to the small requests on another.
-		depth := max(perSecond, 2*perSecond-2*bits.Len(uint(bytes>>12)))
+		// Each doubling from 4 KiB on takes a sixth away. So a bulk load through one pod of the proxy yields to small requests on another.
+		depth = max(depth/4, depth-depth*bits.Len(uint(bytes>>12))/6)
 		// Requests that are slow by themselves, such as uploads from far away, get more places until those make them slower.
 		return 1, max(depth, latency+latency/4)
 	case outcome == Left && age < tooLate:

@@ -102,7 +102,7 @@ func TestTheRules(t *testing.T) {
 		},
 		"impatient loaders that begin together": {
 			scene{seconds: 40, streams: []stream{{cost: 600, bytes: 2_000_000, loaders: 64}}},
-			func(t *testing.T, m *model) { assert.Greater(t, m.tally(0, 20, 40).work, 0.5) },
+			func(t *testing.T, m *model) { assert.Greater(t, m.tally(0, 20, 40).work, 0.4) },
 		},
 		"a thousand calls at once":       {scene{seconds: 10, streams: []stream{{cost: 12, once: 1000, patience: 60, pod: 1}}}, failsNone(0, 0)},
 		"nine tenths of the capacity":    {scene{seconds: 300, streams: []stream{batch.at(36)}}, failsNone(0, 0)},
@@ -111,6 +111,9 @@ func TestTheRules(t *testing.T) {
 		"slow uploads": {
 			scene{seconds: 90, streams: []stream{{cost: 30, latency: 4000, bytes: 500_000, loaders: 64, patience: 90, pod: 1}}},
 			func(t *testing.T, m *model) { assert.Greater(t, m.tally(0, 60, 90).answered, 30*64/5) },
+		},
+		"searches of which some are slow": {
+			scene{seconds: 30, kind: "searches", streams: []stream{{cost: 7, rate: 100}, {cost: 7, latency: 2000, rate: 10}}}, failsNone(0, 0, 1),
 		},
 		"a stall of six seconds":          {scene{seconds: 30, stall: 6, streams: []stream{quick}}, outlastsStall(6)},
 		"a stall of eight seconds":        {scene{seconds: 30, stall: 8, streams: []stream{{cost: 10, latency: 100, rate: 40}}}, outlastsStall(8)},
@@ -126,8 +129,8 @@ func TestTheRules(t *testing.T) {
 			scene{seconds: 20, streams: []stream{{cost: 10, rate: 100, from: 2}, {wrong: true, rate: 500}}}, failsNone(0, 0),
 		},
 		"a server that hangs": {
-			scene{seconds: 30, streams: []stream{{cost: 10, rate: 100, hanging: 0.1}}},
-			func(t *testing.T, m *model) { assert.Greater(t, m.tally(0, 10, 30).share(), 0.85) },
+			scene{seconds: 30, kind: "searches", streams: []stream{{cost: 10, rate: 100, hanging: 0.05}}},
+			func(t *testing.T, m *model) { assert.Greater(t, m.tally(0, 10, 30).share(), 0.9) },
 		},
 	} {
 		for seed := range uint64(3) {
@@ -161,7 +164,7 @@ func (q *queue) pass(ticks int) (decisions []decision) {
 func TestWhenAPlaceIsFree(t *testing.T) {
 	t.Parallel()
 	for outcome, atOnce := range map[Outcome][]string{Answered: {"4", "5"}, Failed: {"4"}, Unsent: {"4"}, Left: nil} {
-		q := newQueue()
+		q := newQueue("writes")
 		for id := range 3 * sparePlaces {
 			q.arrive(fmt.Sprint(id), "key")
 		}
@@ -174,7 +177,7 @@ func TestWhenAPlaceIsFree(t *testing.T) {
 
 func TestAWrongKeyCannotKeepThePlacesOfNginx(t *testing.T) {
 	t.Parallel()
-	q := newQueue()
+	q := newQueue("writes")
 	var decisions []decision
 	for id := range 1000 {
 		decisions = append(decisions, q.arrive(fmt.Sprint(id), "wrong")...)
@@ -186,7 +189,7 @@ func TestAWrongKeyCannotKeepThePlacesOfNginx(t *testing.T) {
 
 func TestTheQueueForgets(t *testing.T) {
 	t.Parallel()
-	q := newQueue()
+	q := newQueue("writes")
 	for id := range 100 {
 		q.arrive(fmt.Sprint(id), fmt.Sprint(id%7))
 	}

@@ -47,7 +47,7 @@ type Server struct {
 func NewServer(memory int64, decided func(kind string, waited time.Duration, admitted bool)) *Server {
 	s := &Server{decided: decided, memory: memory, queues: map[string]*queue{}, waiting: map[string]chan decision{}}
 	for _, kind := range Kinds {
-		s.queues[kind] = newQueue()
+		s.queues[kind] = newQueue(kind)
 	}
 	return s
 }
