@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -39,22 +40,46 @@ func TestTheProgramsOfThePage(t *testing.T) {
 	t.Parallel()
 	slowtest.Skip(t)
 	i := install(t, "")
-	ca := filepath.Join(i.Directory, "ca.crt")
-	ports := strings.NewReplacer("6333", strings.Split(i.REST, ":")[1], "6334", strings.Split(i.GRPC, ":")[1])
-	for _, heading := range []string{"Python", "Python over gRPC", "LangChain", "JavaScript", "Go", "Qdrant's Go client", "curl"} {
+	for _, heading := range []string{"Python", "Python over gRPC", "JavaScript", "Go", "Qdrant's Go client", "curl"} {
 		t.Run(heading, func(t *testing.T) {
 			require.NoError(t, send(t.Context(), i.restClient(t), "DELETE", "https://"+i.REST+"/collections/notes", ""))
 			if heading == "Qdrant's Go client" {
 				i.writeNote(t)
 			}
 			block := manual.Under(t, connectPage, heading)
-			command := interpret(t, block.Language, ports.Replace(block.Text))
-			command.Env = append(os.Environ(), "QDRANT_HOST=localhost", "QDRANT_API_KEY="+profile.APIKey, "QDRANT_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
-			output, err := command.CombinedOutput()
-			require.NoError(t, err, "%s", output)
-			assert.Regexp(t, `^hello\n$|"text":"hello"`, string(output), "and no warning")
+			assert.Regexp(t, `^hello\n$|"text":"hello"`, i.runProgram(t, block.Language, block.Text), "and no warning")
 		})
 	}
+}
+
+// TestTheFrameworksOfThePageSurviveRefusals has a queue that refuses each write once.
+func TestTheFrameworksOfThePageSurviveRefusals(t *testing.T) {
+	t.Parallel()
+	slowtest.Skip(t)
+	i := install(t, "")
+	var questions atomic.Int32
+	i.replaceQueue(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader([]int{http.StatusTeapot, http.StatusUnauthorized}[questions.Add(1)%2])
+	})
+	for _, heading := range []string{"LangChain", "LlamaIndex"} {
+		before := questions.Load()
+		program := manual.Under(t, connectPage, "Python for frameworks").Text + "\n" + manual.Under(t, connectPage, heading).Text
+		output := i.runProgram(t, "python", program)
+		assert.Regexp(t, "hello\n$", output, "%s may warn of a refusal first", heading)
+		assert.NotContains(t, output, "goodbye", heading)
+		assert.Greater(t, questions.Load(), before+1, heading)
+	}
+}
+
+func (i installation) runProgram(t *testing.T, language, program string) string {
+	t.Helper()
+	ca := filepath.Join(i.Directory, "ca.crt")
+	ports := strings.NewReplacer("6333", strings.Split(i.REST, ":")[1], "6334", strings.Split(i.GRPC, ":")[1])
+	command := interpret(t, language, ports.Replace(program))
+	command.Env = append(os.Environ(), "QDRANT_HOST=localhost", "QDRANT_API_KEY="+profile.APIKey, "QDRANT_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
+	output, err := command.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return string(output)
 }
 
 // writeNote writes what the programs of the page do.
