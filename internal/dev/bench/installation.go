@@ -60,10 +60,20 @@ type grouped struct {
 	Vector   []float32 `vector:",vector,unnamed"`
 	Group    string    `vector:"group,index"`
 	Subgroup string    `vector:"subgroup,index"`
+	Text     string    `vector:"text"`
 }
 
 func groupedAt(set wordvectors.Set, row int) grouped {
-	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: strconv.Itoa(row % 10), Subgroup: strconv.Itoa(row % 100)}
+	return grouped{ID: uint64(row), Vector: set.Vectors[row], Group: strconv.Itoa(row % 10), Subgroup: strconv.Itoa(row % 100), Text: chunkAt(set, row)}
+}
+
+// chunkAt returns a payload of 1 KB, as a chunk of a document is, from the texts of the rows from some row on.
+func chunkAt(set wordvectors.Set, row int) string {
+	var text strings.Builder
+	for ; text.Len() < 1000; row++ {
+		fmt.Fprint(&text, row, " ", set.Words[row%set.Len()], " ")
+	}
+	return text.String()
 }
 
 // cluster is a running installation with one collection.
@@ -177,6 +187,22 @@ func (c *cluster) awaitOptimized(ctx context.Context) (indexed workload.Indexed,
 		}
 	}
 	return indexed, nil
+}
+
+// rewrite writes points again until each shard has half its indexing threshold outside the graphs, which is the mean state beside a
+// writer. The true neighbours stay the same. A small collection gets a tenth of its points.
+func (c *cluster) rewrite(ctx context.Context, base wordvectors.Set) (points int, err error) {
+	info, err := c.db.Raw().GetCollectionInfo(ctx, mainCollection)
+	if err != nil {
+		return 0, err
+	}
+	bytes := 1024 * int(info.GetConfig().GetOptimizerConfig().GetIndexingThreshold()) * int(info.GetConfig().GetParams().GetShardNumber())
+	points = min(bytes/2/(4*len(base.Vectors[0])), base.Len()/10)
+	if _, err := c.collection.Load(ctx, documents(base, points, groupedAt), vector.LoadOptions{}); err != nil {
+		return 0, err
+	}
+	_, err = c.awaitOptimized(ctx)
+	return points, err
 }
 
 // suspend keeps the servers off the processors until resume.

@@ -13,7 +13,8 @@ const targetPoints = 100_000
 // withoutParameters finds a search in a collection of that size.
 func withoutParameters(all []Installed, installation string, keeps float64) (Installed, bool) {
 	index := slices.IndexFunc(all, func(i Installed) bool {
-		return i.Installation == installation && i.Points == targetPoints && i.Keeps == keeps && i.Params == nil
+		plain := i.Params == nil && !i.BesideWriter
+		return plain && i.Installation == installation && i.Points == targetPoints && i.Keeps == keeps
 	})
 	if index < 0 {
 		return Installed{}, false
@@ -84,8 +85,12 @@ func (i Installed) cells() []string {
 	if i.Params != nil {
 		params = i.Params.String()
 	}
+	name := i.Installation
+	if i.BesideWriter {
+		name += ", beside a writer"
+	}
 	return []string{
-		i.Installation, fmt.Sprint(i.Points), fmt.Sprint(i.Indexed), orNone("%.0f", i.buildCPUOfReplica()), fmt.Sprintf("%.0f %%", 100*i.Keeps), params,
+		name, fmt.Sprint(i.Points), fmt.Sprint(i.Indexed), orNone("%.0f", i.buildCPUOfReplica()), fmt.Sprintf("%.0f %%", 100*i.Keeps), params,
 		fmt.Sprintf("%.3f", i.Recall), spread(i.ServerCPU, "%.1f"), orNone("%.0f", i.HoldsAt),
 	}
 }

@@ -30,6 +30,8 @@ type Installed struct {
 	Keeps float64 `json:"keeps"`
 	// Params are those that `vector tune` finds; nil for a search without parameters.
 	Params *vector.SearchParams `json:"params,omitempty"`
+	// BesideWriter is true if some points are new, and in no graph yet.
+	BesideWriter bool `json:"beside_writer,omitempty"`
 	// ServerCPU is the processor time of all servers and nginx for one search, round by round.
 	ServerCPU stat.Spread `json:"server_cpu_ms"`
 	Promise
@@ -129,23 +131,49 @@ func (s *session) inTurn(ctx context.Context, byCluster [][]*probe, measure func
 
 // measureRates takes the probes of one cluster, of which the first has neither a filter nor parameters.
 func (s *session) measureRates(ctx context.Context, probes []*probe, base wordvectors.Set) error {
-	for _, p := range probes {
-		measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
-		if err != nil {
-			return err
-		}
-		p.Recall = measured.Recall
-		if err := s.findRate(ctx, p); err != nil {
-			return err
-		}
-		s.report.Installed = append(s.report.Installed, p.Installed)
-		s.say("%v", p.cells())
-	}
 	plain := probes[0]
-	if plain.cluster.proxy == nil {
-		return nil
+	besideWriter := *plain
+	for _, p := range probes {
+		if err := s.reportProbe(ctx, p); err != nil {
+			return err
+		}
 	}
-	return s.measureObjectives(ctx, plain, base)
+	if plain.cluster.proxy != nil {
+		if err := s.measureObjectives(ctx, plain, base); err != nil {
+			return err
+		}
+	}
+	return s.measureBesideWriter(ctx, &besideWriter, base)
+}
+
+func (s *session) reportProbe(ctx context.Context, p *probe) error {
+	measured, err := p.tuner.Measure(ctx, p.params) // the tuner has the filter
+	if err != nil {
+		return err
+	}
+	p.Recall = measured.Recall
+	if err := s.findRate(ctx, p); err != nil {
+		return err
+	}
+	s.report.Installed = append(s.report.Installed, p.Installed)
+	s.say("%v", p.cells())
+	return nil
+}
+
+// measureBesideWriter comes last, because it changes the collection. The CPU time of the writes does not count.
+func (s *session) measureBesideWriter(ctx context.Context, p *probe, base wordvectors.Set) error {
+	points, err := p.cluster.rewrite(ctx, base)
+	if err != nil {
+		return err
+	}
+	p.BesideWriter, p.Indexed, p.rounds = true, max(0, p.Indexed-points), nil
+	s.calm(ctx, p.cluster.cpu)
+	for range s.options.Rounds {
+		if err := s.measureRound(ctx, []*probe{p}); err != nil {
+			return err
+		}
+	}
+	return s.reportProbe(ctx, p)
 }
 
 // prepareProbes loads a cluster, and returns its searches: without parameters under each filter, and a tuned one.
@@ -184,7 +212,7 @@ func (s *session) prepareProbes(ctx context.Context, c *cluster, common Installe
 
 func (p *probe) search(ctx context.Context, i int) error {
 	nearest := vector.Nearest(p.queries.Vectors[i%p.queries.Len()])
-	_, err := p.cluster.collection.Search(ctx, nearest, vector.Limit(recallAt), vector.WithoutPayload(), p.filter, p.params)
+	_, err := p.cluster.collection.Search(ctx, nearest, vector.Limit(recallAt), p.filter, p.params)
 	return err
 }
 

@@ -98,7 +98,7 @@ func TestATinyRun(t *testing.T) {
 	assert.FileExists(t, filepath.Join(directory, "report.md"))
 	assert.Greater(t, speedAgainst(t, report, "naive1"), 3.0, "far below the bar, and far above what chance does")
 
-	require.Len(t, report.Installed, 8, "two installations, each with a tuned search and three without parameters")
+	require.Len(t, report.Installed, 10, "two installations, each with a tuned search, three without parameters, and one beside a writer")
 	for _, i := range report.Installed {
 		assert.Equal(t, 3000, i.Points)
 		assert.Greater(t, i.Recall, 0.9, i.Installation)
