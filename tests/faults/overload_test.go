@@ -256,7 +256,7 @@ func BenchmarkOverload(b *testing.B) {
 		{batch: 1}, {batch: 100}, {search: true, batch: 1}, {search: true, batch: 30}, {batch: 1, disk: true, flush: 30 * time.Millisecond},
 	} {
 		for _, o.grpc = range []bool{false, true} {
-			name := o.calls.String()
+			name := o.String()
 			if o.disk {
 				name += "-slow-disk"
 			}

@@ -151,7 +151,8 @@ func (m *model) apply(decisions []decision) {
 	var calls []*call
 	for _, d := range decisions {
 		i, _ := strconv.Atoi(d.id)
-		if c := m.calls[i]; d.admitted {
+		c := m.calls[i]
+		if d.admitted {
 			line := [2]any{c.pod, c.key}
 			m.overtaken, m.last[line] = m.overtaken || i < m.last[line], i
 			calls = append(calls, c)

@@ -128,7 +128,8 @@ func (q *queue) forget(r *request) {
 	}
 	r.freePlace()
 	delete(q.requests, r.id)
-	if l.open--; l.open == 0 {
+	l.open--
+	if l.open == 0 {
 		delete(l.pool.lines, l.key)
 		delete(q.own, l.key)
 	}

@@ -217,6 +217,17 @@ data:
             "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
         }
     
+        # Compressing the answer of a search would take a fifth of its CPU time.
+        map $target $compressible {
+            "~^/(collections/[^/]+/points/(query|search|recommend|discover)(/[a-z]+)*/?|qdrant\.Points/(Query|Search|Recommend|Discover)\w*)$" no;
+        }
+        map $compressible $accept_encoding {
+            "" $http_accept_encoding;
+        }
+        map $compressible $grpc_accept_encoding {
+            "" $http_grpc_accept_encoding;
+        }
+    
         # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
         map "$status$upstream_http_retry_after" $retry_after {
             429 1;
@@ -238,12 +249,14 @@ data:
             keepalive_time 5m;
         }
     
-        # Variables make nginx read the files at each handshake, so that a renewed certificate needs no restart.
+        # Variables make nginx read the files again, so that a renewed certificate needs no restart. To do that at each handshake would
+        # take most of its CPU in an overload, in which clients keep connecting anew.
         map $nginx_version $certificate {
             default /tls;
         }
         ssl_certificate $certificate/tls.crt;
         ssl_certificate_key $certificate/tls.key;
+        ssl_certificate_cache max=2 valid=1s;
         ssl_protocols TLSv1.2 TLSv1.3;
         ssl_ciphers ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-AES256-GCM-SHA384:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305;
         ssl_session_cache shared:tls:10m;
@@ -325,12 +338,13 @@ data:
             proxy_set_header X-Forwarded-For $remote_addr;
             proxy_set_header Forwarded ""; # the server would believe it
             proxy_set_header X-Forwarded-Proto $scheme;
+            proxy_set_header Accept-Encoding $accept_encoding;
             proxy_connect_timeout 5s;
             proxy_read_timeout 5m;
             proxy_socket_keepalive on; # frees the places of the requests that a dead node has
             # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
             proxy_next_upstream_timeout 15s;
-            # Nothing is stored here: a client without a key could fill the disk.
+            # Nothing is stored on the disk: a client without a key could fill it.
             proxy_request_buffering off;
             proxy_max_temp_file_size 0;
             location / {
@@ -431,7 +445,7 @@ data:
                 add_header grpc-message "the proxy does not allow this call" always;
                 return 200 "";
             }
-            error_page 429 =200 /status/8;
+            error_page 401 429 =200 /status/8;
             location = /status/8 {
                 internal;
                 default_type application/grpc;
@@ -445,6 +459,7 @@ data:
             grpc_set_header X-Request-Id $id;
             grpc_set_header X-Forwarded-For $remote_addr;
             grpc_set_header Forwarded "";
+            grpc_set_header grpc-accept-encoding $grpc_accept_encoding;
             grpc_connect_timeout 5s;
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
@@ -504,7 +519,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 708173fecc25893ca0b7e60a7d06e8c3b30f049e0f1575738c270c0f00fc5f49
+        checksum/config: ca2108155fdaf55fa66d0089bcec6f2a75e6f2e61e44a8ddabd6f6262c7232f7
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy

@@ -168,7 +168,7 @@ data:
             default "(not ASCII)";
         }
         log_format access escape=json '{"time":"$time_iso8601","id":"$id","client":"$remote_addr","method":"$request_method","path":"$path","protocol":"$server_protocol","status":$status,"grpc_status":"$sent_http_grpc_status$sent_trailer_grpc_status","bytes":$bytes_sent,"seconds":$request_time,"server":"$upstream_addr","server_status":"$upstream_status","server_seconds":"$upstream_response_time","user_agent":"$agent"}';
-        log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $overloaded';
+        log_format measures '$status $request_time $sent_http_grpc_status$sent_trailer_grpc_status $request_id $request_length $proxy_host $overloaded';
     
         # Limits of each pod of the proxy, for each client address and for each key.
         limit_req_zone $binary_remote_addr zone=address:10m rate=2000r/s;
@@ -218,6 +218,30 @@ data:
         # nginx evaluates a map when a limit needs it, so $counted is empty if the limit of the address has refused the request.
         map $limit_conn_status $overloaded {
             REJECTED $counted;
+        }
+        upstream queue {
+            server 127.0.0.1:6343 max_fails=0;
+            keepalive 256;
+            keepalive_requests 100000;
+        }
+        # Shepherd gets no key, but 22 bits of a digest. nginx has no other way to compute one.
+        split_clients 0$key $digest0 { 2% 0; 2% 1; 2% 2; 2% 3; 2% 4; 2% 5; 2% 6; 2% 7; 2% 8; 2% 9; 2% 10; 2% 11; 2% 12; 2% 13; 2% 14; 2% 15; 2% 16; 2% 17; 2% 18; 2% 19; 2% 20; 2% 21; 2% 22; 2% 23; 2% 24; 2% 25; 2% 26; 2% 27; 2% 28; 2% 29; 2% 30; 2% 31; 2% 32; 2% 33; 2% 34; 2% 35; 2% 36; 2% 37; 2% 38; 2% 39; 2% 40; 2% 41; 2% 42; 2% 43; 2% 44; 2% 45; 2% 46; 2% 47; 2% 48; * 49; }
+        split_clients 1$key $digest1 { 2% 0; 2% 1; 2% 2; 2% 3; 2% 4; 2% 5; 2% 6; 2% 7; 2% 8; 2% 9; 2% 10; 2% 11; 2% 12; 2% 13; 2% 14; 2% 15; 2% 16; 2% 17; 2% 18; 2% 19; 2% 20; 2% 21; 2% 22; 2% 23; 2% 24; 2% 25; 2% 26; 2% 27; 2% 28; 2% 29; 2% 30; 2% 31; 2% 32; 2% 33; 2% 34; 2% 35; 2% 36; 2% 37; 2% 38; 2% 39; 2% 40; 2% 41; 2% 42; 2% 43; 2% 44; 2% 45; 2% 46; 2% 47; 2% 48; * 49; }
+        split_clients 2$key $digest2 { 2% 0; 2% 1; 2% 2; 2% 3; 2% 4; 2% 5; 2% 6; 2% 7; 2% 8; 2% 9; 2% 10; 2% 11; 2% 12; 2% 13; 2% 14; 2% 15; 2% 16; 2% 17; 2% 18; 2% 19; 2% 20; 2% 21; 2% 22; 2% 23; 2% 24; 2% 25; 2% 26; 2% 27; 2% 28; 2% 29; 2% 30; 2% 31; 2% 32; 2% 33; 2% 34; 2% 35; 2% 36; 2% 37; 2% 38; 2% 39; 2% 40; 2% 41; 2% 42; 2% 43; 2% 44; 2% 45; 2% 46; 2% 47; 2% 48; * 49; }
+        split_clients 3$key $digest3 { 2% 0; 2% 1; 2% 2; 2% 3; 2% 4; 2% 5; 2% 6; 2% 7; 2% 8; 2% 9; 2% 10; 2% 11; 2% 12; 2% 13; 2% 14; 2% 15; 2% 16; 2% 17; 2% 18; 2% 19; 2% 20; 2% 21; 2% 22; 2% 23; 2% 24; 2% 25; 2% 26; 2% 27; 2% 28; 2% 29; 2% 30; 2% 31; 2% 32; 2% 33; 2% 34; 2% 35; 2% 36; 2% 37; 2% 38; 2% 39; 2% 40; 2% 41; 2% 42; 2% 43; 2% 44; 2% 45; 2% 46; 2% 47; 2% 48; * 49; }
+        # While nginx has fewer than ten requests, a search saves the question.
+        map "$kind $connections_writing" $queued {
+            "~^(writes |searches \d\d)" yes;
+        }
+        # For a write that has waited a tenth of a second, and whose client nginx would not see leave: the end of its connection is
+        # behind the unread body. $request_time is that of the question.
+        map "$kind $server_protocol $content_length $request_time" $may_have_left {
+            volatile;
+            "~^writes HTTP/1\.\d (\d{5,})? (?!0\.0)" yes;
+        }
+        map "$kind $request_time" $was_held {
+            volatile;
+            "~^writes (?!0\.)" yes;
         }
         limit_req_status 429;
         limit_conn_status 429;
@@ -287,6 +311,17 @@ data:
         # nginx sends paths as the client wrote them, and a server may resolve dots in another way.
         map $request_uri $climbs {
             "~*^[^?]*(/|%2f)(\.|%2e){1,2}(/|%2f|[?#]|$)" yes;
+        }
+    
+        # Compressing the answer of a search would take a fifth of its CPU time.
+        map $target $compressible {
+            "~^/(collections/[^/]+/points/(query|search|recommend|discover)(/[a-z]+)*/?|qdrant\.Points/(Query|Search|Recommend|Discover)\w*)$" no;
+        }
+        map $compressible $accept_encoding {
+            "" $http_accept_encoding;
+        }
+        map $compressible $grpc_accept_encoding {
+            "" $http_grpc_accept_encoding;
         }
     
         # Qdrant's clients wait and repeat only with this header. A 429 of the server has its own.
@@ -439,6 +474,7 @@ data:
             location @504 {
                 return 504 '{"status":{"error":"the server has not answered in time"},"time":0}';
             }
+            error_page 401 = @429; # a refusal of the queue
             if ($refused) {
                 return 403;
             }
@@ -447,6 +483,9 @@ data:
             }
             if ($target = "") {
                 return 403;
+            }
+            if ($uri = /proxy/queue) {
+                break; # it shares $route with the request for which it asks
             }
             if ($route) {
                 rewrite ^ $route last;
@@ -460,12 +499,13 @@ data:
             proxy_set_header X-Forwarded-For $remote_addr;
             proxy_set_header Forwarded ""; # the server would believe it
             proxy_set_header X-Forwarded-Proto $scheme;
+            proxy_set_header Accept-Encoding $accept_encoding;
             proxy_connect_timeout 2s;
             proxy_read_timeout 5m;
             proxy_socket_keepalive on; # frees the places of the requests that a dead node has
             # Another server gets a request only if the first one fails at once, not after it has worked for minutes.
             proxy_next_upstream_timeout 15s;
-            # Nothing is stored here: a client without a key could fill the disk.
+            # Nothing is stored on the disk: a client without a key could fill it.
             proxy_request_buffering off;
             proxy_max_temp_file_size 0;
             location / {
@@ -480,14 +520,14 @@ data:
             }
             location = /proxy/searches {
                 internal;
-                proxy_ignore_client_abort on; # the server works on
+                auth_request /proxy/queue;
                 lingering_time 1s; # a wrong key with a slow body would keep its place
                 proxy_connect_timeout 1s;
                 proxy_pass http://rest-searches$request_uri;
             }
             location = /proxy/reads {
                 internal;
-                proxy_ignore_client_abort on; # the server works on
+                auth_request /proxy/queue;
                 lingering_time 1s; # a wrong key with a slow body would keep its place
                 proxy_pass http://rest$request_uri;
             }
@@ -495,7 +535,81 @@ data:
             location = /proxy/writes {
                 internal;
                 lingering_time 1s;
+                auth_request /proxy/queue;
+                recursive_error_pages on;
+                error_page 413 @413;
+                error_page 429 @429;
+                error_page 502 @502;
+                error_page 504 @504;
+                error_page 401 = @429;
+                error_page 403 = @read-body;
+                error_page 500 = @unsent;
                 proxy_pass http://rest$request_uri;
+            }
+            location = /proxy/queue {
+                internal;
+                if ($queued = "") {
+                    return 204;
+                }
+                proxy_http_version 1.1;
+                proxy_pass_request_headers off;
+                proxy_pass_request_body off;
+                proxy_set_header Connection "";
+                proxy_set_header Content-Length "";
+                proxy_connect_timeout 500ms;
+                proxy_next_upstream off;
+                proxy_intercept_errors on;
+                proxy_read_timeout 5m;
+                error_page 418 = @admitted;
+                error_page 421 = @unproven;
+                error_page 502 504 = @no-queue;
+                proxy_pass http://queue/$kind/$request_id/$digest0-$digest1-$digest2-$digest3;
+            }
+            location @admitted {
+                if ($may_have_left) {
+                    return 403;
+                }
+                return 204;
+            }
+            location @unproven {
+                if ($may_have_left) {
+                    return 503;
+                }
+                return 204;
+            }
+            # Without shepherd, requests pass. A write that it has held for a second is not sent.
+            location @no-queue {
+                if ($was_held) {
+                    return 503;
+                }
+                if ($may_have_left) {
+                    return 503;
+                }
+                return 204;
+            }
+            # A write that is sent after its client has left could undo that client's later writes. So nginx reads the whole body, into a
+            # volume in memory, and watches the connection while shepherd pauses.
+            location @read-body {
+                lingering_time 1s;
+                proxy_http_version 1.1;
+                proxy_pass_request_headers off;
+                proxy_pass_request_body off;
+                proxy_set_header Connection "";
+                proxy_set_header Content-Length "";
+                proxy_connect_timeout 500ms;
+                proxy_next_upstream off;
+                proxy_intercept_errors on;
+                recursive_error_pages on;
+                error_page 413 @413;
+                error_page 418 = @send;
+                error_page 500 502 504 = @unsent;
+                proxy_pass http://queue/pause/$request_id;
+            }
+            location @send {
+                proxy_pass http://rest$request_uri;
+            }
+            location @unsent {
+                return 503 '{"status":{"error":"the write has waited in the proxy, and was not sent: repeat it"},"time":0}';
             }
             # Snapshots have any size, and take their time.
             location = /proxy/snapshots {
@@ -541,6 +655,48 @@ data:
             limit_conn all_writes 2500;
             limit_conn key_writes 2000;
             limit_conn keyless 64;
+            auth_request /proxy/queue;
+            location = /proxy/queue {
+                internal;
+                if ($queued = "") {
+                    return 204;
+                }
+                proxy_http_version 1.1;
+                proxy_pass_request_headers off;
+                proxy_pass_request_body off;
+                proxy_set_header Connection "";
+                proxy_set_header Content-Length "";
+                proxy_connect_timeout 500ms;
+                proxy_next_upstream off;
+                proxy_intercept_errors on;
+                proxy_read_timeout 5m;
+                error_page 418 = @admitted;
+                error_page 421 = @unproven;
+                error_page 502 504 = @no-queue;
+                proxy_pass http://queue/$kind/$request_id/$digest0-$digest1-$digest2-$digest3;
+            }
+            location @admitted {
+                if ($may_have_left) {
+                    return 403;
+                }
+                return 204;
+            }
+            location @unproven {
+                if ($may_have_left) {
+                    return 503;
+                }
+                return 204;
+            }
+            # Without shepherd, requests pass. A write that it has held for a second is not sent.
+            location @no-queue {
+                if ($was_held) {
+                    return 503;
+                }
+                if ($may_have_left) {
+                    return 503;
+                }
+                return 204;
+            }
     
             # Errors of the proxy are errors of gRPC, which come with the status 200.
             error_page 404 405 =200 /status/12;
@@ -595,7 +751,7 @@ data:
                 add_header grpc-message "the proxy does not allow this call" always;
                 return 200 "";
             }
-            error_page 429 =200 /status/8;
+            error_page 401 429 =200 /status/8;
             location = /status/8 {
                 internal;
                 default_type application/grpc;
@@ -609,6 +765,7 @@ data:
             grpc_set_header X-Request-Id $id;
             grpc_set_header X-Forwarded-For $remote_addr;
             grpc_set_header Forwarded "";
+            grpc_set_header grpc-accept-encoding $grpc_accept_encoding;
             grpc_connect_timeout 2s;
             grpc_read_timeout 5m;
             grpc_send_timeout 5m;
@@ -738,7 +895,7 @@ spec:
   template:
     metadata:
       annotations:
-        checksum/config: 0221196362380a23478606f384f96acc966197300e0e08c2812b474248d36eba
+        checksum/config: 480abe3a98706b8f9abb976ef8f126f15ac345a8ba3684ec45d8e4de4655b2d9
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
       labels:
         app: qdrant-proxy
@@ -800,15 +957,17 @@ spec:
           ports:
             - {name: shepherd, containerPort: 6338, protocol: TCP}
           livenessProbe:
+            # While it hangs, writes wait. But a restart forgets an overload, so a node that is short of CPU gets 30 seconds.
             httpGet: {path: /healthz, port: shepherd}
-            periodSeconds: 10
+            periodSeconds: 5
             timeoutSeconds: 5
-            failureThreshold: 6
+            failureThreshold: 7
+            terminationGracePeriodSeconds: 1
           resources:
             limits:
               memory: 128Mi
             requests:
-              cpu: 10m
+              cpu: 100m
               memory: 32Mi
           securityContext:
             allowPrivilegeEscalation: false
@@ -881,11 +1040,14 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/nginx/qdrant, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            - {name: bodies, mountPath: /tmp/client}
       volumes:
         - name: config
           configMap: {name: "q-qdrant-proxy"}
         - name: tmp
           emptyDir: {}
+        - name: bodies
+          emptyDir: {medium: Memory, sizeLimit: 512Mi}
 ---
 # Deployment/q-shepherd
 # The component that changes the cluster. To see its state, run
@@ -1901,10 +2063,10 @@ spec:
       - alert: QdrantOverloaded
         annotations:
           description: For 5 minutes, the proxy has refused {{ $labels.kind }}, because
-            the servers had too many in flight. They are {{ $value | humanizePercentage
-            }} of all requests.
+            the servers could not keep up. They are {{ $value | humanizePercentage }}
+            of all requests.
           runbook: For searches, add pods. For writes, send batches, or give the servers
-            more CPU or faster disks. If the servers are idle, raise proxy.limits.
+            more CPU or faster disks.
           runbook_url: https://github.com/qdrant-shepherd/shepherd/blob/main/docs/alerts/QdrantOverloaded.md
           summary: Qdrant gets more requests than it can take
         expr: |-
