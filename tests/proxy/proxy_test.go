@@ -275,7 +275,12 @@ func TestARenewedCertificate(t *testing.T) {
 	n := start(t, serve(t), "tls: {existingSecret: public}")
 	for _, name := range []string{"first.example.org", "second.example.org"} {
 		certificate := certificatetest.NewAuthority(t).Issue(t, x509.Certificate{DNSNames: []string{name}})
-		certificate.Write(t, n.Directory)
+		// As the kubelet does. nginx tells a new file by its inode, or by the second of its last change.
+		renewed := t.TempDir()
+		certificate.Write(t, renewed)
+		for _, file := range []string{"tls.crt", "tls.key"} {
+			require.NoError(t, os.Rename(filepath.Join(renewed, file), filepath.Join(n.Directory, file)))
+		}
 		for protocol, http2 := range map[string]bool{"HTTP/1.1": false, "HTTP/2.0": true} {
 			client := &http.Client{Transport: &http.Transport{
 				TLSClientConfig: &tls.Config{RootCAs: certificate.Pool(t), ServerName: name, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: http2, DisableKeepAlives: true,
