@@ -32,6 +32,7 @@ import (
 var withoutSeries = map[string]*regexp.Regexp{
 	"it is from Kubernetes": regexp.MustCompile(`^(kube|kubelet|container)_`),
 	"it needs a fault":      regexp.MustCompile(`^ALERTS|status=~"(5|2\|4)|^shepherd_(blocked|last_f|transfer_age|differing|red_|unindexed|stop_waiting)`),
+	"it needs a mistake":    regexp.MustCompile(`^shepherd_(late_index|missing_payload_index|unfinished_restore)`),
 	"its state is a fault":  regexp.MustCompile(`leader="0"|state="(Dummy|Unknown)"|^shepherd_slo_recall_unknown`),
 	"its feature is off":    regexp.MustCompile(`^shepherd_(backup|volume_snapshot|standby|certificate|audit|retention|token|declarations|feature)`),
 }
